@@ -45,6 +45,8 @@
     <jackson3.version>3.3.1</jackson3.version>
     <!-- The peer and its server also run on Netty 4.1, which Spring Boot 3 chooses. The tests of runtime/spring/example use that. -->
     <netty.version>4.2.22.Final</netty.version>
+    <!-- Pekko brings an older one, with which the tests could not read our classes. -->
+    <asm.version>9.11.1</asm.version>
     <rocksdb.version>11.14.0</rocksdb.version>
     <logback.version>1.6.10</logback.version>
     <picocli.version>4.7.7</picocli.version>
@@ -122,6 +124,7 @@
       <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-multi-node-testkit_${scala.binary}</artifactId><version>${pekko-multi-node.version}</version></dependency>
       <dependency><groupId>com.fasterxml.jackson</groupId><artifactId>jackson-bom</artifactId><version>${jackson.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>io.netty</groupId><artifactId>netty-bom</artifactId><version>${netty.version}</version><type>pom</type><scope>import</scope></dependency>
+      <dependency><groupId>org.ow2.asm</groupId><artifactId>asm-bom</artifactId><version>${asm.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId><version>${rocksdb.version}</version></dependency>
       <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>${logback.version}</version></dependency>
       <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>
@@ -196,7 +199,7 @@
             <doclint>all,-missing</doclint>
             <quiet>true</quiet>
             <detectOfflineLinks>false</detectOfflineLinks>
-            <!-- The Javadoc of JDK 17 fails on the sources of records that it must leave out, so it reads their classes. -->
+            <!-- Javadoc can fail on the sources of records that it must leave out, so it reads their classes. -->
             <additionalOptions><option>-sourcepath none</option></additionalOptions>
             <additionalJOptions><option>-J-XX:TieredStopAtLevel=1</option></additionalJOptions>
             <!-- The types with @API(status = STABLE); JavaApiTest compares both. -->
@@ -389,7 +392,8 @@
               <compilerArgs combine.children="append">
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode</arg>
+                <!-- A long format reads better with a name, and List.of() is the usual early return. -->
+                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:InlineFormatString:OFF -Xep:MixedMutabilityReturnType:OFF</arg>
               </compilerArgs>
               <annotationProcessorPaths>
                 <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>

@@ -8,11 +8,11 @@ install_missing() { # PROGRAM:PACKAGE...
   [[ ${#missing[@]} = 0 ]] || { apt-get update -q && apt-get install -y -q "${missing[@]}"; }
 }
 initdb=(/usr/lib/postgresql/*/bin/initdb) # the server is not on the PATH, and psql comes without it
-install_missing javac:openjdk-17-jdk-headless mvn:maven python3:python3 curl:curl jq:jq ip:iproute2 pgrep:procps \
+install_missing python3:python3 curl:curl jq:jq ip:iproute2 pgrep:procps \
   chromium:chromium chromedriver:chromium-driver nginx:nginx-light haproxy:haproxy promtool:prometheus \
   "${initdb[0]}:postgresql" mariadbd:mariadb-server
-if ! command -v npm > /dev/null; then # Debian's Node is too old
-  micromamba create -q -y -p "$PWD/target/node" -c conda-forge 'nodejs>=20.19'
+if ! { command -v npm && node -e 'assert(parseInt(process.versions.node) >= 26)'; } &> /dev/null; then # Debian's Node is too old
+  micromamba create -q -y -p "$PWD/target/node" -c conda-forge 'nodejs>=26'
   PATH=$PWD/target/node/bin:$PATH
 fi
 

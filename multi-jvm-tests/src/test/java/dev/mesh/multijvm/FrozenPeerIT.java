@@ -79,7 +79,7 @@ class FrozenPeerIT {
                   () -> mesh.peers().stream().filter(FrozenPeerIT::leadsLedger).findAny(),
                   Optional::isPresent)
               .orElseThrow();
-      TestClient other = mesh.peer(frozen == mesh.peer(0) ? 1 : 0).client();
+      TestClient other = mesh.peer(frozen.equals(mesh.peer(0)) ? 1 : 0).client();
       String id = "t" + round;
       readOften(frozen.client(), id).forEach(it -> assertEquals(404, it.join()));
 

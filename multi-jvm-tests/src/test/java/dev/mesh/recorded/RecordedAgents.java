@@ -135,11 +135,10 @@ final class RecordedAgents {
   }
 
   void register(Registry registry) {
-    registry.handle(kind("agent"), (unused, steps) -> chat(steps, "find", "refund"));
-    registry.handle(kind("agent-state"), (unused, steps) -> chat(steps, "logIn"));
-    registry.handle(
-        kind("agent-failures"), (unused, steps) -> chat(steps, "check", "pay", "refuse"));
-    registry.handle(kind("agent-broken"), (unused, steps) -> chat(steps, "connect"));
+    registry.handle(kind("agent"), (_, steps) -> chat(steps, "find", "refund"));
+    registry.handle(kind("agent-state"), (_, steps) -> chat(steps, "logIn"));
+    registry.handle(kind("agent-failures"), (_, steps) -> chat(steps, "check", "pay", "refuse"));
+    registry.handle(kind("agent-broken"), (_, steps) -> chat(steps, "connect"));
     registry.handle(kind("agent-questions"), this::questions);
   }
 

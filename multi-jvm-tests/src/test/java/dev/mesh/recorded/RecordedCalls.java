@@ -34,9 +34,9 @@ final class RecordedCalls {
     registry.handle(kind("calls").retries(1).keepAlive(1), this::calls);
     registry.handle(kind("crashed"), this::crashed);
     registry.handle(REFRESH, (word, steps) -> end(steps, word));
-    registry.handle(kind("winner"), (unused, steps) -> winner(steps));
+    registry.handle(kind("winner"), (_, steps) -> winner(steps));
     registry.handle(kind("payout"), this::payout);
-    registry.handle(kind("contexts"), (unused, steps) -> contexts(steps));
+    registry.handle(kind("contexts"), (_, steps) -> contexts(steps));
   }
 
   static Kind<String, String> kind(String name) {

@@ -84,11 +84,9 @@ final class RecordedNamesakes {
 
   void register(Registry registry) {
     registry.handle(kind("namesakes"), this::namesakes);
+    registry.handle(kind("rounds"), (_, steps) -> poll(steps, guests(steps.attempt() % 2 == 0)));
     registry.handle(
-        kind("rounds"), (unused, steps) -> poll(steps, guests(steps.attempt() % 2 == 0)));
-    registry.handle(
-        kind("strict-rounds").strict(),
-        (unused, steps) -> poll(steps, guests(steps.attempt() > 3)));
+        kind("strict-rounds").strict(), (_, steps) -> poll(steps, guests(steps.attempt() > 3)));
   }
 
   static List<String> guests(boolean isReversed) {

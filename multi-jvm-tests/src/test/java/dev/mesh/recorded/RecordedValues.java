@@ -46,9 +46,9 @@ final class RecordedValues {
   private RecordedValues() {}
 
   static void register(Registry registry) {
-    registry.handle(kind("rows"), (unused, steps) -> rows(steps));
+    registry.handle(kind("rows"), (_, steps) -> rows(steps));
     registry.handle(Kind.of("defaults", Ticket.class, String.class), RecordedValues::defaults);
-    registry.handle(kind("sets"), (unused, steps) -> sets(steps));
+    registry.handle(kind("sets"), (_, steps) -> sets(steps));
     registry.handle(kind("cart-newer"), RecordedValues::newerCart);
     registry.handle(kind("cart-older").onlyState(), RecordedValues::olderCart);
     registry.handle(kind("twins-newer"), RecordedValues::newerTwins);

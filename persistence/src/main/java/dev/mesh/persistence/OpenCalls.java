@@ -220,6 +220,7 @@ public final class OpenCalls implements Extension {
      * Moves the calls that have timed out to {@code late}. Returns whether any remaining call has a
      * time limit.
      */
+    @SuppressWarnings("ReferenceEquality") // the head ends the ring
     synchronized boolean check(List<Call<?>> late) {
       boolean limited = false;
       for (Call<?> call = head.next, after; call != head; call = after) {
@@ -238,6 +239,7 @@ public final class OpenCalls implements Extension {
     }
 
     /** Refuses new calls, and moves the open ones to {@code open}. */
+    @SuppressWarnings("ReferenceEquality") // the head ends the ring
     synchronized void end(List<Call<?>> open) {
       ended = true;
       while (head.next != head) {

@@ -159,17 +159,19 @@ final class OperatorCalls {
 
   private static Throwable converted(Throwable failure) {
     Throwable cause = Failures.unwrap(failure);
-    if (cause instanceof Operator.Starting) {
-      return new OperatorException(
-          Reason.UNAVAILABLE, "this peer belongs to no mesh yet; wait for Mesh.ready()");
-    } else if (cause instanceof GroupChangeException it) {
-      boolean isUnknown = it.reason() == GroupChangeException.Reason.UNKNOWN;
-      return new OperatorException(
-          isUnknown ? Reason.UNKNOWN_PEER : Reason.REFUSED, it.getMessage());
-    } else if (cause instanceof ReplicatedLogException it) {
-      return new OperatorException(
-          it.outcomeKnown() ? Reason.UNAVAILABLE : Reason.OUTCOME_UNKNOWN, it.getMessage());
-    }
-    return cause;
+    return switch (cause) {
+      case Operator.Starting _ ->
+          new OperatorException(
+              Reason.UNAVAILABLE, "this peer belongs to no mesh yet; wait for Mesh.ready()");
+      case GroupChangeException it -> {
+        boolean isUnknown = it.reason() == GroupChangeException.Reason.UNKNOWN;
+        yield new OperatorException(
+            isUnknown ? Reason.UNKNOWN_PEER : Reason.REFUSED, it.getMessage());
+      }
+      case ReplicatedLogException it ->
+          new OperatorException(
+              it.outcomeKnown() ? Reason.UNAVAILABLE : Reason.OUTCOME_UNKNOWN, it.getMessage());
+      default -> cause;
+    };
   }
 }

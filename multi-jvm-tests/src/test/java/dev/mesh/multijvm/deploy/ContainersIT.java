@@ -199,7 +199,7 @@ class ContainersIT {
               .timeout(Duration.ofMinutes(1))
               .POST(BodyPublishers.ofString(task))
               .build();
-      CompletableFuture<?> unused =
+      CompletableFuture<?> _ =
           admin
               .sendAsync(request, BodyHandlers.discarding())
               .thenAccept(answer -> done.addAndGet(answer.statusCode() == 200 ? 1 : 0))

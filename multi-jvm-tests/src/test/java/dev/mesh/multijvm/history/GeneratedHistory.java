@@ -52,9 +52,9 @@ final class GeneratedHistory {
       free[client] = returned;
     }
     return drafts.stream()
-        .sorted(Comparator.comparing(Draft::effect))
+        .sorted(Comparator.comparingLong(Draft::effect))
         .map(this::apply)
-        .sorted(Comparator.comparing(Operation::called))
+        .sorted(Comparator.comparingLong(Operation::called))
         .toList();
   }
 

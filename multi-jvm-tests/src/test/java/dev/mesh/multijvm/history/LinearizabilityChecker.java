@@ -81,7 +81,7 @@ public final class LinearizabilityChecker<S> {
     List<Operation> answered =
         history.stream()
             .filter(operation -> !operation.isUnknown())
-            .sorted(Comparator.comparing(Operation::returned))
+            .sorted(Comparator.comparingLong(Operation::returned))
             .toList();
     int good = -1; // no error is known in the history that ends with this answer
     int bad = answered.size() - 1;

@@ -98,7 +98,7 @@ final class Linearization<S> {
     this.model = model;
     this.operations =
         model.simplified(operations).stream()
-            .sorted(Comparator.comparing(Operation::isUnknown).thenComparing(Operation::called))
+            .sorted(Comparator.comparing(Operation::isUnknown).thenComparingLong(Operation::called))
             .toList();
     this.known = (int) operations.stream().filter(o -> !o.isUnknown()).count();
     this.previousEqual = previousEqual();
@@ -222,7 +222,7 @@ final class Linearization<S> {
     return IntStream.concat(
             open.stream()
                 .filter(i -> operations.get(i).called() <= end)
-                .sorted(Comparator.comparing(i -> operations.get(i).returned()))
+                .sorted(Comparator.comparingLong(i -> operations.get(i).returned()))
                 .mapToInt(i -> i),
             IntStream.range(known, operations.size())
                 .takeWhile(i -> operations.get(i).called() <= end)

@@ -32,7 +32,7 @@ final class Report {
             .filter(operation -> operation.called() <= unexplained.returned())
             .filter(
                 operation -> operation.isUnknown() || operation.returned() >= unexplained.called())
-            .sorted(Comparator.comparing(Operation::called))
+            .sorted(Comparator.comparingLong(Operation::called))
             .toList();
     section(
         "concurrent operations, and earlier ones with an unknown outcome:",

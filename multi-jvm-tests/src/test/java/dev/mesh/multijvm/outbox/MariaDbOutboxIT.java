@@ -38,6 +38,7 @@ class MariaDbOutboxIT extends OutboxCases {
   }
 
   @Test
+  @SuppressWarnings("JUnitMethodInvoked") // the same case, with another setting
   void waitsForNoOpenTransactionIfTheServerLogsStatements() throws Exception {
     logStatements();
     aRelayDoesNotWaitForTheRowOfAnOpenTransaction();

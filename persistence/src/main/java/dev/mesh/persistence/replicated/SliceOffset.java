@@ -3,7 +3,6 @@ package dev.mesh.persistence.replicated;
 import dev.mesh.protocols.GroupId;
 import java.util.Collections;
 import java.util.Map;
-import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -93,7 +92,7 @@ public final class SliceOffset extends Offset {
 
   @Override
   public int hashCode() {
-    return Objects.hash(numbers);
+    return numbers.hashCode();
   }
 
   @Override

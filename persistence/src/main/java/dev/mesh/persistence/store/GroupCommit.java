@@ -180,6 +180,7 @@ final class GroupCommit implements AutoCloseable {
   }
 
   /** Writes what is queued. Returns false if the disk is full and the writes must wait. */
+  @SuppressWarnings("ReferenceEquality") // retryLater is a mark
   private boolean writeQueued() {
     writing.lock();
     try {

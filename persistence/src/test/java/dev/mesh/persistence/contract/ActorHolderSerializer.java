@@ -40,6 +40,7 @@ public final class ActorHolderSerializer extends SerializerWithStringManifest {
     return new ActorHolder(system.provider().resolveActorRef(path));
   }
 
+  @SuppressWarnings("ReferenceEquality") // it must be this very system
   private void checkTransport() {
     Serialization.Information now = Serialization.getCurrentTransportInformation();
     if (now.system() != system || !now.address().equals(system.provider().getDefaultAddress())) {

@@ -36,16 +36,11 @@ public sealed interface DecisionCommand {
 
   default Bytes toBytes() {
     BinaryWriter out = new BinaryWriter(256);
-    if (this instanceof Propose it) {
-      it.motion.writeTo(out.u8(PROPOSE));
-    } else if (this instanceof Vote it) {
-      out.u8(VOTE).text(it.id).text(it.voter).flag(it.approves).i64(it.atMillis);
-    } else if (this instanceof Expire it) {
-      out.u8(EXPIRE).text(it.id).i64(it.nowMillis);
-    } else if (this instanceof Delivered it) {
-      out.u8(DELIVERED).text(it.id).text(it.note);
-    } else {
-      throw new IllegalStateException("no form for " + this);
+    switch (this) {
+      case Propose it -> it.motion.writeTo(out.u8(PROPOSE));
+      case Vote it -> out.u8(VOTE).text(it.id).text(it.voter).flag(it.approves).i64(it.atMillis);
+      case Expire it -> out.u8(EXPIRE).text(it.id).i64(it.nowMillis);
+      case Delivered it -> out.u8(DELIVERED).text(it.id).text(it.note);
     }
     return out.done();
   }

@@ -59,7 +59,7 @@ final class LedgerPlacement {
   private PeerId chooseLeader(GroupId ledger, Ring ring) {
     PeerId leader =
         ring.clockwise(ledger.toString())
-            .sorted(Comparator.comparing(this::isWitness).thenComparing(this::workOf))
+            .sorted(Comparator.comparing(this::isWitness).thenComparingInt(this::workOf))
             .findFirst()
             .orElseThrow();
     work.merge(leader, LEADER_WORK, Integer::sum);
@@ -69,8 +69,8 @@ final class LedgerPlacement {
   private void addFollowers(List<PeerId> replicas, int count, List<PeerId> clockwise) {
     Comparator<PeerId> order =
         Comparator.comparing((PeerId peer) -> isWitness(peer) && !needsWitness)
-            .thenComparing(peer -> copiesInZoneOf(peer, replicas))
-            .thenComparing(this::workOf);
+            .thenComparingLong(peer -> copiesInZoneOf(peer, replicas))
+            .thenComparingInt(this::workOf);
     while (replicas.size() < count) {
       PeerId follower =
           clockwise.stream()

@@ -154,17 +154,14 @@ public final class Bootstrap {
 
   public List<Effect> handle(Input input) {
     effects.clear();
-    if (input instanceof Input.Tick it) {
-      nowMillis = Math.max(nowMillis, it.nowMillis());
-    } else if (input instanceof Input.AnnouncementReceived it) {
-      nowMillis = Math.max(nowMillis, it.nowMillis());
-      receive(it.announcement());
-    } else if (input instanceof Input.PromiseStored it) {
-      promiseStored |= promise.equals(Optional.of(it.promise()));
-    } else if (input instanceof Input.MeshStored it) {
-      finish(it.mesh());
-    } else {
-      throw new IllegalArgumentException("unknown input " + input);
+    switch (input) {
+      case Input.Tick it -> nowMillis = Math.max(nowMillis, it.nowMillis());
+      case Input.AnnouncementReceived it -> {
+        nowMillis = Math.max(nowMillis, it.nowMillis());
+        receive(it.announcement());
+      }
+      case Input.PromiseStored it -> promiseStored |= promise.equals(Optional.of(it.promise()));
+      case Input.MeshStored it -> finish(it.mesh());
     }
     advance();
     return List.copyOf(effects);

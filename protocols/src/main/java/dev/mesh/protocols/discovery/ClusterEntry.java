@@ -271,7 +271,7 @@ final class ClusterEntry {
   private List<Contact> clusterMembers() {
     return hellosOfMesh().stream()
         .filter(hello -> hello.cluster().clustered())
-        .sorted(Comparator.comparing(hello -> -hello.cluster().registered().size()))
+        .sorted(Comparator.comparingInt(hello -> -hello.cluster().registered().size()))
         .map(Hello::sender)
         .toList();
   }

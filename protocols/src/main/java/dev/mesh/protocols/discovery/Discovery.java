@@ -185,35 +185,32 @@ public final class Discovery {
 
   public List<Effect> handle(Input input) {
     effects.clear();
-    if (input instanceof Input.Tick it) {
-      tick(it.nowMillis());
-    } else if (input instanceof Input.HelloReceived it) {
-      receive(it.hello(), it.nowMillis());
-    } else if (input instanceof Input.Refused it) {
-      attempt.onRefused(it.refusal(), it.nowMillis());
-      if (it.wantsAnswer()) {
-        greet(it.refusal().address(), false);
+    switch (input) {
+      case Input.Tick it -> tick(it.nowMillis());
+      case Input.HelloReceived it -> receive(it.hello(), it.nowMillis());
+      case Input.Refused it -> {
+        attempt.onRefused(it.refusal(), it.nowMillis());
+        if (it.wantsAnswer()) {
+          greet(it.refusal().address(), false);
+        }
       }
-    } else if (input instanceof Input.AnnouncementChanged it) {
-      updateAnnouncement(it.announcement());
-      greetAll();
-      enterCluster(it.nowMillis());
-    } else if (input instanceof Input.ClusterChanged it) {
-      entry.updateCluster(it.view());
-      enterCluster(it.nowMillis());
-    } else if (input instanceof Input.PartitionJudged it) {
-      entry.updateVerdict(it.verdict(), it.side());
-      enterCluster(it.nowMillis());
-    } else if (input instanceof Input.RegistryChanged it) {
-      entry.updateRegistry(it.peers());
-    } else if (input instanceof Input.FoundedAt it) {
-      protocolVersion = Hello.versionOfMeshFoundedAt(it.level());
-    } else if (input instanceof Input.QuarantinedBy it) {
-      effects.addAll(entry.leaveAfterQuarantine(it.address()));
-    } else if (input instanceof Input.HasQuarantined it) {
-      entry.updateQuarantined(it.address());
-    } else {
-      throw new IllegalArgumentException("unknown input " + input);
+      case Input.AnnouncementChanged it -> {
+        updateAnnouncement(it.announcement());
+        greetAll();
+        enterCluster(it.nowMillis());
+      }
+      case Input.ClusterChanged it -> {
+        entry.updateCluster(it.view());
+        enterCluster(it.nowMillis());
+      }
+      case Input.PartitionJudged it -> {
+        entry.updateVerdict(it.verdict(), it.side());
+        enterCluster(it.nowMillis());
+      }
+      case Input.RegistryChanged it -> entry.updateRegistry(it.peers());
+      case Input.FoundedAt it -> protocolVersion = Hello.versionOfMeshFoundedAt(it.level());
+      case Input.QuarantinedBy it -> effects.addAll(entry.leaveAfterQuarantine(it.address()));
+      case Input.HasQuarantined it -> entry.updateQuarantined(it.address());
     }
     return List.copyOf(effects);
   }

@@ -45,24 +45,27 @@ final class AntiEntropy {
 
   /** Returns the answers to any message of a comparison; none if nothing differs. */
   List<GossipMessage> answer(GossipMessage message) {
-    if (message instanceof Summary it) {
-      List<GossipMessage> answers = new ArrayList<>();
-      answers.addAll(compareRoots(GossipTree.PEERS, it.peers()));
-      answers.addAll(compareRoots(GossipTree.ENTRIES, it.entries()));
-      return answers;
-    } else if (message instanceof Branches it) {
-      HashTree<?> ours = state.tree(it.tree());
-      List<HashPrefix> differing = new ArrayList<>();
-      it.branches().forEach(theirs -> differing.addAll(TreeComparison.differing(ours, theirs)));
-      return describe(it.tree(), differing);
-    } else if (message instanceof Buckets it) {
-      return compareVersions(it.tree(), it.buckets());
-    } else if (message instanceof Request it) {
-      List<GossipItem> requested = new ArrayList<>();
-      it.names().forEach(name -> state.newest(it.tree(), name).ifPresent(requested::add));
-      return updates(requested, false);
-    }
-    throw new IllegalArgumentException("unknown message " + message);
+    return switch (message) {
+      case Summary it -> {
+        List<GossipMessage> answers = new ArrayList<>();
+        answers.addAll(compareRoots(GossipTree.PEERS, it.peers()));
+        answers.addAll(compareRoots(GossipTree.ENTRIES, it.entries()));
+        yield answers;
+      }
+      case Branches it -> {
+        HashTree<?> ours = state.tree(it.tree());
+        List<HashPrefix> differing = new ArrayList<>();
+        it.branches().forEach(theirs -> differing.addAll(TreeComparison.differing(ours, theirs)));
+        yield describe(it.tree(), differing);
+      }
+      case Buckets it -> compareVersions(it.tree(), it.buckets());
+      case Request it -> {
+        List<GossipItem> requested = new ArrayList<>();
+        it.names().forEach(name -> state.newest(it.tree(), name).ifPresent(requested::add));
+        yield updates(requested, false);
+      }
+      default -> throw new IllegalArgumentException("unknown message " + message);
+    };
   }
 
   /** Returns messages that carry the items, split to the allowed size. */

@@ -173,30 +173,26 @@ public final class Gossip {
 
   public List<Effect> handle(Input input) {
     effects.clear();
-    if (input instanceof Input.Round it) {
-      onRound(it.nowMillis());
-    } else if (input instanceof Input.Publish it) {
-      ownFacts.update(it.facts());
-      publishIfDue();
-    } else if (input instanceof Input.Write it) {
-      onWrite(it);
-    } else if (input instanceof Input.PeerKnown it) {
-      partners.add(it.peer(), state.facts(), settings.maxPeers());
-    } else if (input instanceof Input.Registered it) {
-      partners.updateRegistered(it.peers());
-    } else if (input instanceof Input.Unreachable it) {
-      if (partners.updateUnreachable(it.peers())) {
-        newsRound = round; // peers that were unreachable may have missed updates
+    switch (input) {
+      case Input.Round it -> onRound(it.nowMillis());
+      case Input.Publish it -> {
+        ownFacts.update(it.facts());
+        publishIfDue();
       }
-    } else if (input instanceof Input.Neighbours it) {
-      partners.updateNeighbours(it.peers());
-    } else if (input instanceof Input.Distrusted it) {
-      partners.updateDistrusted(it.peers());
-    } else if (input instanceof Input.Received it) {
-      nowMillis = it.nowMillis();
-      onMessage(it.message());
-    } else {
-      throw new IllegalArgumentException("unknown input " + input);
+      case Input.Write it -> onWrite(it);
+      case Input.PeerKnown it -> partners.add(it.peer(), state.facts(), settings.maxPeers());
+      case Input.Registered it -> partners.updateRegistered(it.peers());
+      case Input.Unreachable it -> {
+        if (partners.updateUnreachable(it.peers())) {
+          newsRound = round; // peers that were unreachable may have missed updates
+        }
+      }
+      case Input.Neighbours it -> partners.updateNeighbours(it.peers());
+      case Input.Distrusted it -> partners.updateDistrusted(it.peers());
+      case Input.Received it -> {
+        nowMillis = it.nowMillis();
+        onMessage(it.message());
+      }
     }
     return List.copyOf(effects);
   }

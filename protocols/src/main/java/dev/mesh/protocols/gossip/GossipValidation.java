@@ -21,17 +21,17 @@ final class GossipValidation {
    * caller checks each item separately, so that one faulty item does not hold up the others.
    */
   static Optional<String> fault(GossipMessage message) {
-    if (message instanceof GossipMessage.Branches it) {
-      return sizeFault(it.branches(), branch -> GossipMessage.Branch.WEIGHT);
-    } else if (message instanceof GossipMessage.Buckets it) {
-      return sizeFault(it.buckets(), Bucket::weight).or(() -> fault(it.buckets()));
-    } else if (message instanceof GossipMessage.Request it) {
-      return sizeFault(it.names(), GossipMessage.Request::weight);
-    } else if (message instanceof GossipMessage.Updates it) {
-      return sizeFault(it.facts(), GossipItem::weight)
-          .or(() -> sizeFault(it.entries(), GossipItem::weight));
-    }
-    return Optional.empty();
+    return switch (message) {
+      case GossipMessage.Branches it ->
+          sizeFault(it.branches(), branch -> GossipMessage.Branch.WEIGHT);
+      case GossipMessage.Buckets it ->
+          sizeFault(it.buckets(), Bucket::weight).or(() -> fault(it.buckets()));
+      case GossipMessage.Request it -> sizeFault(it.names(), GossipMessage.Request::weight);
+      case GossipMessage.Updates it ->
+          sizeFault(it.facts(), GossipItem::weight)
+              .or(() -> sizeFault(it.entries(), GossipItem::weight));
+      default -> Optional.empty();
+    };
   }
 
   /**

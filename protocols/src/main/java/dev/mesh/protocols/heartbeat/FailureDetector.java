@@ -181,24 +181,16 @@ public final class FailureDetector {
     effects.clear();
     long now = input.nowNanos();
     excuseOwnPause(now);
-    if (input instanceof Input.Tick) {
-      tick(now);
-    } else if (input instanceof Input.PeersChanged it) {
-      updatePeers(it.rings(), now);
-    } else if (input instanceof Input.PeersStopped it) {
-      stopped.update(it.peers(), now);
-    } else if (input instanceof Input.PeerKnown it) {
-      learner.meet(it.peer(), Incarnation.first(it.life()), now);
-    } else if (input instanceof Input.Received it) {
-      receive(it.message(), now);
-    } else if (input instanceof Input.ProbeHeard it) {
-      Optional.ofNullable(observed.get(it.from())).ifPresent(peer -> peer.markProbeHeard(now));
-    } else if (input instanceof Input.VerdictChanged it) {
-      links.updateWritable(it.writable());
-    } else if (input instanceof Input.GradesAllowed) {
-      areGradesAllowed = true;
-    } else {
-      throw new IllegalArgumentException("unknown input " + input);
+    switch (input) {
+      case Input.Tick _ -> tick(now);
+      case Input.PeersChanged it -> updatePeers(it.rings(), now);
+      case Input.PeersStopped it -> stopped.update(it.peers(), now);
+      case Input.PeerKnown it -> learner.meet(it.peer(), Incarnation.first(it.life()), now);
+      case Input.Received it -> receive(it.message(), now);
+      case Input.ProbeHeard it ->
+          Optional.ofNullable(observed.get(it.from())).ifPresent(peer -> peer.markProbeHeard(now));
+      case Input.VerdictChanged it -> links.updateWritable(it.writable());
+      case Input.GradesAllowed _ -> areGradesAllowed = true;
     }
     return List.copyOf(effects);
   }
@@ -385,23 +377,24 @@ public final class FailureDetector {
    * @param sender null if this detector does not observe the sender
    */
   private void answer(Heartbeat message, ObservedPeer sender, long now) {
-    if (message instanceof Heartbeat.Ping it) {
-      PeerId to = it.from();
-      List<HealthUpdate> updates = broadcasts.takeFor(to);
-      send(to, new Heartbeat.Pong(self, own.current(), it.sentAt(), updates, links.take()));
-    } else if (message instanceof Heartbeat.Pong it) {
-      if (sender != null && it.pingSentAt() <= now) {
-        sender.markAnswer(it.pingSentAt(), now);
-        pauses.checkAnswers(observed.all());
+    switch (message) {
+      case Heartbeat.Ping it -> {
+        PeerId to = it.from();
+        List<HealthUpdate> updates = broadcasts.takeFor(to);
+        send(to, new Heartbeat.Pong(self, own.current(), it.sentAt(), updates, links.take()));
       }
-    } else if (message instanceof Heartbeat.AskConfirmation it) {
-      quorum.answer(it, now).ifPresent(effects::add);
-    } else if (message instanceof Heartbeat.Confirmation it) {
-      if (quorum.count(it, now)) {
-        learner.declareFailed(it.suspect(), now);
+      case Heartbeat.Pong it -> {
+        if (sender != null && it.pingSentAt() <= now) {
+          sender.markAnswer(it.pingSentAt(), now);
+          pauses.checkAnswers(observed.all());
+        }
       }
-    } else {
-      throw new IllegalArgumentException("unknown message " + message);
+      case Heartbeat.AskConfirmation it -> quorum.answer(it, now).ifPresent(effects::add);
+      case Heartbeat.Confirmation it -> {
+        if (quorum.count(it, now)) {
+          learner.declareFailed(it.suspect(), now);
+        }
+      }
     }
   }
 

@@ -108,28 +108,18 @@ public sealed interface LockCommand {
 
   default Bytes toBytes() {
     BinaryWriter out = new BinaryWriter(128);
-    if (this instanceof Open it) {
-      out.u8(OPEN).text(it.session).text(it.owner).i64(it.timeoutMillis);
-    } else if (this instanceof Renew it) {
-      out.u8(RENEW).text(it.session);
-    } else if (this instanceof Close it) {
-      out.u8(CLOSE).text(it.session);
-    } else if (this instanceof Expire it) {
-      out.u8(EXPIRE).text(it.session).i64(it.renewals);
-    } else if (this instanceof Acquire it) {
-      writeAcquire(it, out.u8(ACQUIRE));
-    } else if (this instanceof OldAcquire it) {
-      writeAcquire(it.request, out.u8(OLD_ACQUIRE));
-    } else if (this instanceof StopWaiting it) {
-      out.u8(STOP_WAITING).text(it.session).text(it.lock).i64(it.request).u8(it.joins ? 1 : 0);
-    } else if (this instanceof Cancel it) {
-      out.u8(CANCEL).text(it.session).text(it.lock).i64(it.request);
-    } else if (this instanceof Release it) {
-      out.u8(RELEASE).text(it.session).text(it.lock).i64(it.token);
-    } else if (this instanceof RaiseTokens it) {
-      out.u8(RAISE_TOKENS).i64(it.floor);
-    } else {
-      throw new IllegalStateException("no form for " + this);
+    switch (this) {
+      case Open it -> out.u8(OPEN).text(it.session).text(it.owner).i64(it.timeoutMillis);
+      case Renew it -> out.u8(RENEW).text(it.session);
+      case Close it -> out.u8(CLOSE).text(it.session);
+      case Expire it -> out.u8(EXPIRE).text(it.session).i64(it.renewals);
+      case Acquire it -> writeAcquire(it, out.u8(ACQUIRE));
+      case OldAcquire it -> writeAcquire(it.request, out.u8(OLD_ACQUIRE));
+      case StopWaiting it ->
+          out.u8(STOP_WAITING).text(it.session).text(it.lock).i64(it.request).u8(it.joins ? 1 : 0);
+      case Cancel it -> out.u8(CANCEL).text(it.session).text(it.lock).i64(it.request);
+      case Release it -> out.u8(RELEASE).text(it.session).text(it.lock).i64(it.token);
+      case RaiseTokens it -> out.u8(RAISE_TOKENS).i64(it.floor);
     }
     return out.done();
   }

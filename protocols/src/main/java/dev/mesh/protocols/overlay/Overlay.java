@@ -116,22 +116,14 @@ public final class Overlay {
 
   public List<Effect> handle(Input input) {
     effects.clear();
-    if (input instanceof Input.Round) {
-      onRound();
-    } else if (input instanceof Input.Received it) {
-      onMessage(it.message());
-    } else if (input instanceof Input.PeersKnown it) {
-      addCandidates(it.peers());
-    } else if (input instanceof Input.Search it) {
-      onSearch(List.copyOf(it.up()));
-    } else if (input instanceof Input.MayRest it) {
-      pace.allowRest(it.isAllowed());
-    } else if (input instanceof Input.PeerGone it) {
-      giveUp(it.peer(), it.incarnation());
-    } else if (input instanceof Input.Distrusted it) {
-      distrusted = it.peers();
-    } else {
-      throw new IllegalArgumentException("unknown input " + input);
+    switch (input) {
+      case Input.Round _ -> onRound();
+      case Input.Received it -> onMessage(it.message());
+      case Input.PeersKnown it -> addCandidates(it.peers());
+      case Input.Search it -> onSearch(List.copyOf(it.up()));
+      case Input.MayRest it -> pace.allowRest(it.isAllowed());
+      case Input.PeerGone it -> giveUp(it.peer(), it.incarnation());
+      case Input.Distrusted it -> distrusted = it.peers();
     }
     return List.copyOf(effects);
   }
@@ -290,16 +282,11 @@ public final class Overlay {
     } else {
       candidates.add(from, 0);
     }
-    if (message instanceof Link it) {
-      onLink(it, true);
-    } else if (message instanceof Rest it) {
-      onLink(it.asLink(), false);
-    } else if (message instanceof Unlink it) {
-      onUnlink(it);
-    } else if (message instanceof Shuffle it) {
-      onShuffle(it);
-    } else {
-      throw new IllegalArgumentException("unknown message " + message);
+    switch (message) {
+      case Link it -> onLink(it, true);
+      case Rest it -> onLink(it.asLink(), false);
+      case Unlink it -> onUnlink(it);
+      case Shuffle it -> onShuffle(it);
     }
   }
 

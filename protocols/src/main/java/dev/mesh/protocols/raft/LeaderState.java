@@ -419,7 +419,7 @@ final class LeaderState {
         .max(
             Comparator.comparing((PeerId voter) -> !unable.equals(Optional.of(voter)))
                 .thenComparing(voter -> followers.get(voter).isResponsive())
-                .thenComparing(voter -> followers.get(voter).match()));
+                .thenComparingLong(voter -> followers.get(voter).match()));
   }
 
   void callElection(PeerId successor) {

@@ -89,50 +89,35 @@ public final class Raft {
    */
   public void step(Input input) {
     flushed = false;
-    if (input instanceof Input.Receive it) {
-      rules.receive(it.from(), it.incarnation(), it.message());
-    } else if (input instanceof Input.Propose it) {
-      propose(it);
-    } else if (input instanceof Input.Persisted it) {
-      persisted(it.batch());
-    } else if (input instanceof Input.Applied it) {
-      commitment.applied(it.index());
-    } else if (input instanceof Input.Read it) {
-      read(it);
-    } else if (input instanceof Input.TimerFired it) {
-      rules.timerFired(it.timer());
-    } else if (input instanceof Input.DiskBusy it) {
-      state.diskBusy = it.why();
-    } else if (input instanceof Input.Compact it) {
-      compact(it);
-    } else {
-      stepSeldom(input);
+    switch (input) {
+      case Input.Receive it -> rules.receive(it.from(), it.incarnation(), it.message());
+      case Input.Propose it -> propose(it);
+      case Input.Persisted it -> persisted(it.batch());
+      case Input.Applied it -> commitment.applied(it.index());
+      case Input.Read it -> read(it);
+      case Input.TimerFired it -> rules.timerFired(it.timer());
+      case Input.DiskBusy it -> state.diskBusy = it.why();
+      case Input.Compact it -> compact(it);
+      default -> stepSeldom(input);
     }
   }
 
   private void stepSeldom(Input input) {
-    if (input instanceof Input.Reconfigure it) {
-      reconfigure(it);
-    } else if (input instanceof Input.TransferLeadership it) {
-      transferLeadership(it);
-    } else if (input instanceof Input.Retire) {
-      state.retire();
-    } else if (input instanceof Input.ChunkRead it) {
-      rules.leadership().ifPresent(leader -> leader.replicator().chunkRead(it));
-    } else if (input instanceof Input.ChunkSought it) {
-      rules.leadership().ifPresent(leader -> leader.replicator().chunkSought(it));
-    } else if (input instanceof Input.ChunkUnavailable it) {
-      rules.leadership().ifPresent(leader -> leader.abandonSnapshot(it.to()));
-    } else if (input instanceof Input.SegmentRead it) {
-      rules.leadership().ifPresent(leader -> leader.segmentRead(it));
-    } else if (input instanceof Input.PipelineSnapshots) {
-      state.pipelinesSnapshots = true;
-    } else if (input instanceof Input.ChunkWritten it) {
-      snapshots.chunkWritten(it);
-    } else if (input instanceof Input.SnapshotInstalledInMachine it) {
-      snapshotInstalled(it.mark());
-    } else {
-      throw new IllegalArgumentException("unknown input " + input);
+    switch (input) {
+      case Input.Reconfigure it -> reconfigure(it);
+      case Input.TransferLeadership it -> transferLeadership(it);
+      case Input.Retire _ -> state.retire();
+      case Input.ChunkRead it ->
+          rules.leadership().ifPresent(leader -> leader.replicator().chunkRead(it));
+      case Input.ChunkSought it ->
+          rules.leadership().ifPresent(leader -> leader.replicator().chunkSought(it));
+      case Input.ChunkUnavailable it ->
+          rules.leadership().ifPresent(leader -> leader.abandonSnapshot(it.to()));
+      case Input.SegmentRead it -> rules.leadership().ifPresent(leader -> leader.segmentRead(it));
+      case Input.PipelineSnapshots _ -> state.pipelinesSnapshots = true;
+      case Input.ChunkWritten it -> snapshots.chunkWritten(it);
+      case Input.SnapshotInstalledInMachine it -> snapshotInstalled(it.mark());
+      default -> throw new IllegalArgumentException("unknown input " + input);
     }
   }
 

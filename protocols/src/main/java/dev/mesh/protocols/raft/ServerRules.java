@@ -97,38 +97,31 @@ final class ServerRules {
   }
 
   private void dispatch(PeerId from, Message message) {
-    if (message instanceof Message.AppendEntries it) {
-      if (acknowledgesLeader(from, it)) {
-        appends.receive(from, it);
-      } else {
-        appends.refuse(from, it);
+    switch (message) {
+      case Message.AppendEntries it -> {
+        if (acknowledgesLeader(from, it)) {
+          appends.receive(from, it);
+        } else {
+          appends.refuse(from, it);
+        }
       }
-    } else if (message instanceof Message.AppendAccepted it) {
-      ifAsked(from, it, leader -> leader.accepted(from, it));
-    } else if (message instanceof Message.AppendRejected it) {
-      ifAsked(from, it, leader -> leader.rejected(from, it));
-    } else if (message instanceof Message.ShortHeartbeat it) {
-      shortHeartbeatReceived(from, it);
-    } else if (message instanceof Message.ShortHeartbeatResponse it) {
-      ifAsked(from, it, leader -> leader.shortHeartbeatAnswered(from));
-    } else if (message instanceof Message.PreVoteRequest it) {
-      election.preVoteRequested(from, it);
-    } else if (message instanceof Message.PreVoteResponse it) {
-      election.preVoteAnswered(from, it);
-    } else if (message instanceof Message.VoteRequest it) {
-      election.voteRequested(from, it);
-    } else if (message instanceof Message.VoteResponse it) {
-      voteAnswered(from, it);
-    } else if (message instanceof Message.InstallSnapshot it) {
-      if (acknowledgesLeader(from, it)) {
-        snapshots.receive(from, it);
+      case Message.AppendAccepted it -> ifAsked(from, it, leader -> leader.accepted(from, it));
+      case Message.AppendRejected it -> ifAsked(from, it, leader -> leader.rejected(from, it));
+      case Message.ShortHeartbeat it -> shortHeartbeatReceived(from, it);
+      case Message.ShortHeartbeatResponse it ->
+          ifAsked(from, it, leader -> leader.shortHeartbeatAnswered(from));
+      case Message.PreVoteRequest it -> election.preVoteRequested(from, it);
+      case Message.PreVoteResponse it -> election.preVoteAnswered(from, it);
+      case Message.VoteRequest it -> election.voteRequested(from, it);
+      case Message.VoteResponse it -> voteAnswered(from, it);
+      case Message.InstallSnapshot it -> {
+        if (acknowledgesLeader(from, it)) {
+          snapshots.receive(from, it);
+        }
       }
-    } else if (message instanceof Message.SnapshotProgress it) {
-      ifAsked(from, it, leader -> leader.snapshotProgress(from, it));
-    } else if (message instanceof Message.TimeoutNow it) {
-      election.timeoutNow(it);
-    } else {
-      throw new IllegalArgumentException("unknown message " + message);
+      case Message.SnapshotProgress it ->
+          ifAsked(from, it, leader -> leader.snapshotProgress(from, it));
+      case Message.TimeoutNow it -> election.timeoutNow(it);
     }
   }
 

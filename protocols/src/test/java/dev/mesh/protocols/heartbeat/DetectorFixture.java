@@ -51,16 +51,15 @@ abstract class DetectorFixture {
     List<Effect> effects = core.handle(input);
     core.checkInvariants();
     for (Effect effect : effects) {
-      if (effect instanceof Effect.Send send) {
-        answer(send.to(), send.message());
-      } else if (effect instanceof Effect.Probe it) {
-        if (answersProbes.test(it.to())) {
-          take(new Input.ProbeHeard(nowNanos, it.to()));
+      switch (effect) {
+        case Effect.Send send -> answer(send.to(), send.message());
+        case Effect.Probe it -> {
+          if (answersProbes.test(it.to())) {
+            take(new Input.ProbeHeard(nowNanos, it.to()));
+          }
         }
-      } else if (effect instanceof Effect.Reconnect it) {
-        reconnects.add(it.to() + " at " + nowNanos / SECOND + " s");
-      } else {
-        declared.add(effect);
+        case Effect.Reconnect it -> reconnects.add(it.to() + " at " + nowNanos / SECOND + " s");
+        default -> declared.add(effect);
       }
     }
   }

@@ -176,21 +176,22 @@ final class TranscriptMesh {
   }
 
   private static String describe(Effect effect) {
-    if (effect instanceof Effect.PeerAlive it) {
-      return "finds %s up in incarnation %s".formatted(it.peer(), it.incarnation());
-    } else if (effect instanceof Effect.PeerSuspected it) {
-      return "suspects %s (says %s)".formatted(it.peer(), it.by());
-    } else if (effect instanceof Effect.PeerFailed it) {
-      String votes = it.confirmedBy().isEmpty() ? "" : ", confirmed by " + names(it.confirmedBy());
-      return "declares %s failed (says %s%s)".formatted(it.peer(), it.by(), votes);
-    } else if (effect instanceof Effect.SuspicionRefuted it) {
-      return "refutes the suspicion of " + it.by();
-    } else if (effect instanceof Effect.FailureRefuted it) {
-      return "learns that %s declared it failed, and refutes".formatted(it.by());
-    } else if (effect instanceof Effect.FalseAccusation it) {
-      return "notes that %s accused %s falsely".formatted(it.by(), it.accused());
-    }
-    throw new IllegalArgumentException("unknown effect " + effect);
+    return switch (effect) {
+      case Effect.PeerAlive it ->
+          "finds %s up in incarnation %s".formatted(it.peer(), it.incarnation());
+      case Effect.PeerSuspected it -> "suspects %s (says %s)".formatted(it.peer(), it.by());
+      case Effect.PeerFailed it -> {
+        String votes =
+            it.confirmedBy().isEmpty() ? "" : ", confirmed by " + names(it.confirmedBy());
+        yield "declares %s failed (says %s%s)".formatted(it.peer(), it.by(), votes);
+      }
+      case Effect.SuspicionRefuted it -> "refutes the suspicion of " + it.by();
+      case Effect.FailureRefuted it ->
+          "learns that %s declared it failed, and refutes".formatted(it.by());
+      case Effect.FalseAccusation it ->
+          "notes that %s accused %s falsely".formatted(it.by(), it.accused());
+      default -> throw new IllegalArgumentException("unknown effect " + effect);
+    };
   }
 
   private void show(PeerId peer, FailureDetector detector) {

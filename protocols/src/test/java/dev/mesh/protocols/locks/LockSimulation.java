@@ -107,6 +107,7 @@ final class LockSimulation {
     }
 
     /** Repeats the release until it is acknowledged, or the session has ended. */
+    @SuppressWarnings("ReferenceEquality") // a later release may be equal
     private void release(LockCommand command, long number) {
       releasing = command;
       send(command, number, answer -> releasing = releasing == command ? null : releasing);

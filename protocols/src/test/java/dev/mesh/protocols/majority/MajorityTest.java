@@ -21,7 +21,7 @@ class MajorityTest {
   private static final int SEEDS = 2;
   private static final long SETTLED = 30_000;
 
-  private enum Times {
+  enum Times {
     DEFAULT,
     FAST;
 

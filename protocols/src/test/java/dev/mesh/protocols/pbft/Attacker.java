@@ -204,48 +204,51 @@ abstract class Attacker {
     @Override
     void intercept(PeerId to, PbftMessage message) {
       Bytes group = world.group().groupId();
-      if (message instanceof ViewChange it) {
-        List<Certificate> invented =
-            it.prepared().stream().map(real -> invent(real, it.view() - 1)).toList();
-        send(to, ViewChange.sign(group, keys, it.view(), it.stable(), invented));
-        send(to, hidingAll(it.view()));
-      } else if (message instanceof NewView it) {
-        send(
-            to,
-            NewView.sign(
-                group,
-                keys,
-                it.view(),
-                Collections.nCopies(world.group().quorum(), hidingAll(it.view()))));
-        send(to, it);
-      } else if (message instanceof PrePrepare it && it.vote().view() > 0) {
-        Vote other =
-            new Vote(
-                Phase.PRE_PREPARE,
-                it.vote().view(),
-                it.vote().sequence(),
-                RequestBatch.NULL.digest());
-        send(to, new PrePrepare(sign(other), RequestBatch.NULL)); // whatever its NEW-VIEW says
-      } else if (message instanceof CertifiedBatch it) {
-        send(to, new CertifiedBatch(invent(it.certificate(), 0), RequestBatch.NULL));
-      } else if (message instanceof Chunk it) {
-        send(to, new Chunk(it.digest(), Bytes.utf8("corrupt")));
-      } else if (message instanceof RecoveryAnswer it) {
-        long lie = world.random().chance(50) ? 0 : 1_000_000;
-        send(to, new RecoveryAnswer(it.nonce(), lie, lie));
-      } else if (message instanceof StatusReport it) {
-        send(
-            to,
-            new StatusReport(
-                it.view(),
-                it.isActive(),
-                it.view() + 5,
-                it.stable(),
-                it.committed(),
-                1_000_000,
-                it.recovery()));
-      } else {
-        send(to, message);
+      switch (message) {
+        case ViewChange it -> {
+          List<Certificate> invented =
+              it.prepared().stream().map(real -> invent(real, it.view() - 1)).toList();
+          send(to, ViewChange.sign(group, keys, it.view(), it.stable(), invented));
+          send(to, hidingAll(it.view()));
+        }
+        case NewView it -> {
+          send(
+              to,
+              NewView.sign(
+                  group,
+                  keys,
+                  it.view(),
+                  Collections.nCopies(world.group().quorum(), hidingAll(it.view()))));
+          send(to, it);
+        }
+        case PrePrepare it when it.vote().view() > 0 -> {
+          Vote other =
+              new Vote(
+                  Phase.PRE_PREPARE,
+                  it.vote().view(),
+                  it.vote().sequence(),
+                  RequestBatch.NULL.digest());
+          send(to, new PrePrepare(sign(other), RequestBatch.NULL)); // whatever its NEW-VIEW says
+        }
+        case CertifiedBatch it ->
+            send(to, new CertifiedBatch(invent(it.certificate(), 0), RequestBatch.NULL));
+        case Chunk it -> send(to, new Chunk(it.digest(), Bytes.utf8("corrupt")));
+        case RecoveryAnswer it -> {
+          long lie = world.random().chance(50) ? 0 : 1_000_000;
+          send(to, new RecoveryAnswer(it.nonce(), lie, lie));
+        }
+        case StatusReport it ->
+            send(
+                to,
+                new StatusReport(
+                    it.view(),
+                    it.isActive(),
+                    it.view() + 5,
+                    it.stable(),
+                    it.committed(),
+                    1_000_000,
+                    it.recovery()));
+        default -> send(to, message);
       }
     }
 

@@ -268,26 +268,26 @@ final class EpochPeer implements Host {
   }
 
   private void carryOut(EpochCore core, EpochEffect effect) {
-    if (effect instanceof EpochEffect.Send it) {
-      world.send(this, it);
-      if (it.to().contains(id)) {
-        later(0, () -> deliver(core, it.id(), id, it.message()));
+    switch (effect) {
+      case EpochEffect.Send it -> {
+        world.send(this, it);
+        if (it.to().contains(id)) {
+          later(0, () -> deliver(core, it.id(), id, it.message()));
+        }
       }
-    } else if (effect instanceof EpochEffect.Persist it) {
-      inOrder(it.id(), () -> persist(core, it));
-    } else if (effect instanceof EpochEffect.Listen it) {
-      listeners.put(it.id(), new Listener(core, it.gate()));
-    } else if (effect instanceof EpochEffect.Unlisten it) {
-      listeners.remove(it.id());
-    } else if (effect instanceof EpochEffect.Publish it) {
-      members.forEach(
-          (group, to) -> inOrder(group, () -> carryOut(to, to.onMandate(it.mandate()))));
-    } else if (effect instanceof EpochEffect.HandedOver it) {
-      inOrder(Epoch.CONTROL, () -> operate(to -> to.onHandedOver(it.group(), it.epoch())));
-    } else if (effect instanceof EpochEffect.Accuse it) {
-      assertTrue(world.isLiar(it.proof().accused()), "no correct replica is accused");
-    } else {
-      throw new AssertionError("no replica diverges or stops, but %s has %s".formatted(id, effect));
+      case EpochEffect.Persist it -> inOrder(it.id(), () -> persist(core, it));
+      case EpochEffect.Listen it -> listeners.put(it.id(), new Listener(core, it.gate()));
+      case EpochEffect.Unlisten it -> listeners.remove(it.id());
+      case EpochEffect.Publish it ->
+          members.forEach(
+              (group, to) -> inOrder(group, () -> carryOut(to, to.onMandate(it.mandate()))));
+      case EpochEffect.HandedOver it ->
+          inOrder(Epoch.CONTROL, () -> operate(to -> to.onHandedOver(it.group(), it.epoch())));
+      case EpochEffect.Accuse it ->
+          assertTrue(world.isLiar(it.proof().accused()), "no correct replica is accused");
+      default ->
+          throw new AssertionError(
+              "no replica diverges or stops, but %s has %s".formatted(id, effect));
     }
   }
 

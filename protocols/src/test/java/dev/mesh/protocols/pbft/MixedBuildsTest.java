@@ -97,15 +97,14 @@ class MixedBuildsTest {
     }
 
     void carryOut(PbftEffect effect) {
-      if (effect instanceof PbftEffect.Send it) {
-        it.to().forEach(to -> send(id, to, it.message()));
-      } else if (effect instanceof PbftEffect.Persist it) {
-        disk.write(it);
-        step(() -> core.onPersisted(it.number()));
-      } else if (effect instanceof PbftEffect.Diverged it) {
-        divergences.add(it.sequence());
-      } else {
-        fail("a correct replica is accused: " + effect);
+      switch (effect) {
+        case PbftEffect.Send it -> it.to().forEach(to -> send(id, to, it.message()));
+        case PbftEffect.Persist it -> {
+          disk.write(it);
+          step(() -> core.onPersisted(it.number()));
+        }
+        case PbftEffect.Diverged it -> divergences.add(it.sequence());
+        default -> fail("a correct replica is accused: " + effect);
       }
     }
   }

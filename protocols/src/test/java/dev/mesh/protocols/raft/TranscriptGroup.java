@@ -257,15 +257,15 @@ final class TranscriptGroup {
       if (!line.isEmpty()) {
         said.add(id + " " + line);
       }
-      if (effect instanceof Effect.Send it) {
-        flights.add(new Flight(id, member.incarnation, it.to(), it.message()));
-      } else if (effect instanceof Effect.Persist it) {
-        answers.addAll(persist(member, it));
-      } else if (effect instanceof Effect.Apply it) {
-        it.entries().forEach(entry -> apply(id, member, entry));
-        answers.add(new Input.Applied(member.machine.mark().index()));
-      } else {
-        answers.addAll(transfer(member, effect));
+      switch (effect) {
+        case Effect.Send it ->
+            flights.add(new Flight(id, member.incarnation, it.to(), it.message()));
+        case Effect.Persist it -> answers.addAll(persist(member, it));
+        case Effect.Apply it -> {
+          it.entries().forEach(entry -> apply(id, member, entry));
+          answers.add(new Input.Applied(member.machine.mark().index()));
+        }
+        default -> answers.addAll(transfer(member, effect));
       }
     }
     return answers;
@@ -293,21 +293,25 @@ final class TranscriptGroup {
   }
 
   private static List<Input> transfer(Member member, Effect effect) {
-    if (effect instanceof Effect.ReadChunk it) {
-      Bytes snapshot = member.machine.snapshot();
-      int offset = (int) it.offset();
-      int size = Math.min(CHUNK, snapshot.length() - offset);
-      boolean last = offset + size == snapshot.length();
-      Bytes chunk = snapshot.slice(offset, size);
-      return List.of(new Input.ChunkRead(it.to(), member.machine.mark(), offset, chunk, last));
-    } else if (effect instanceof Effect.WriteChunk it) {
-      member.machine.stage(it.offset(), it.chunk());
-      return List.of(new Input.ChunkWritten(it.mark(), it.offset() + it.chunk().length()));
-    } else if (effect instanceof Effect.InstallSnapshot it) {
-      member.machine.install(it.mark());
-      return List.of(new Input.SnapshotInstalledInMachine(it.mark()));
-    }
-    return List.of();
+    return switch (effect) {
+      case Effect.ReadChunk it -> {
+        Bytes snapshot = member.machine.snapshot();
+        int offset = (int) it.offset();
+        int size = Math.min(CHUNK, snapshot.length() - offset);
+        boolean last = offset + size == snapshot.length();
+        Bytes chunk = snapshot.slice(offset, size);
+        yield List.of(new Input.ChunkRead(it.to(), member.machine.mark(), offset, chunk, last));
+      }
+      case Effect.WriteChunk it -> {
+        member.machine.stage(it.offset(), it.chunk());
+        yield List.of(new Input.ChunkWritten(it.mark(), it.offset() + it.chunk().length()));
+      }
+      case Effect.InstallSnapshot it -> {
+        member.machine.install(it.mark());
+        yield List.of(new Input.SnapshotInstalledInMachine(it.mark()));
+      }
+      default -> List.of();
+    };
   }
 
   private void show(PeerId id, Member member) {

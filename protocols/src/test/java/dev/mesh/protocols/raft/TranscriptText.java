@@ -15,29 +15,23 @@ final class TranscriptText {
 
   /** Returns the description of an effect; empty for timers and the host's own work. */
   static String of(Effect effect) {
-    if (effect instanceof Effect.Send it) {
-      return "-> " + it.to() + ": " + of(it.message());
-    } else if (effect instanceof Effect.RoleChanged it) {
-      return "is " + it.role() + " in term " + it.term() + leader(it.role(), it.leader());
-    } else if (effect instanceof Effect.Persist it) {
-      return "writes "
-          + it.records().stream().map(TranscriptText::of).collect(Collectors.joining("; "));
-    } else if (effect instanceof Effect.Apply it) {
-      return "applies " + entries(it.entries());
-    } else if (effect instanceof Effect.Proposed it) {
-      return "takes proposal " + it.id() + " as " + it.index() + "/" + it.term();
-    } else if (effect instanceof Effect.Refused it) {
-      return "refuses " + it.id() + ": " + it.why();
-    } else if (effect instanceof Effect.ReadReady it) {
-      return "answers read " + it.id() + " at " + it.index();
-    } else if (effect instanceof Effect.Reconfigured it) {
-      return "has made change " + it.id() + ", committed as " + it.index();
-    } else if (effect instanceof Effect.LeadershipTransferred it) {
-      return "has handed over, as " + it.id() + " asked";
-    } else if (effect instanceof Effect.InstallSnapshot it) {
-      return "installs the snapshot at " + of(it.mark());
-    }
-    return "";
+    return switch (effect) {
+      case Effect.Send it -> "-> " + it.to() + ": " + of(it.message());
+      case Effect.RoleChanged it ->
+          "is " + it.role() + " in term " + it.term() + leader(it.role(), it.leader());
+      case Effect.Persist it ->
+          "writes "
+              + it.records().stream().map(TranscriptText::of).collect(Collectors.joining("; "));
+      case Effect.Apply it -> "applies " + entries(it.entries());
+      case Effect.Proposed it ->
+          "takes proposal " + it.id() + " as " + it.index() + "/" + it.term();
+      case Effect.Refused it -> "refuses " + it.id() + ": " + it.why();
+      case Effect.ReadReady it -> "answers read " + it.id() + " at " + it.index();
+      case Effect.Reconfigured it -> "has made change " + it.id() + ", committed as " + it.index();
+      case Effect.LeadershipTransferred it -> "has handed over, as " + it.id() + " asked";
+      case Effect.InstallSnapshot it -> "installs the snapshot at " + of(it.mark());
+      default -> "";
+    };
   }
 
   static String of(Raft raft) {
@@ -51,62 +45,57 @@ final class TranscriptText {
   }
 
   private static String of(Message message) {
-    if (message instanceof Message.PreVoteRequest it) {
-      return "pre-vote for term %d? log to %d/%d"
-          .formatted(it.term(), it.lastIndex(), it.lastTerm());
-    } else if (message instanceof Message.PreVoteResponse it) {
-      return "pre-vote " + (it.granted() ? "yes" : "no") + ", term " + it.term();
-    } else if (message instanceof Message.VoteRequest it) {
-      String why = it.transfer() ? ", the leader wants it" : "";
-      return "vote for term %d? log to %d/%d%s"
-          .formatted(it.term(), it.lastIndex(), it.lastTerm(), why);
-    } else if (message instanceof Message.VoteResponse it) {
-      return "vote " + (it.granted() ? "yes" : "no") + ", term " + it.term();
-    } else if (message instanceof Message.AppendEntries it) {
-      String what = it.entries().isEmpty() ? "heartbeat" : "append " + entries(it.entries());
-      return "%s after %d/%d, term %d, committed %d"
-          .formatted(what, it.prevIndex(), it.prevTerm(), it.term(), it.leaderCommit());
-    } else if (message instanceof Message.AppendAccepted it) {
-      return "accepted to " + it.matchIndex() + ", term " + it.term();
-    } else if (message instanceof Message.AppendRejected it) {
-      return "rejected after %d, term %d: here begins term %d at %d"
-          .formatted(it.prevIndex(), it.term(), it.conflictTerm(), it.conflictIndex());
-    } else if (message instanceof Message.InstallSnapshot it) {
-      return "snapshot at %s, bytes from %d, term %d%s"
-          .formatted(of(it.mark()), it.offset(), it.term(), it.last() ? ", the last" : "");
-    } else if (message instanceof Message.SnapshotProgress it) {
-      String state =
-          switch (it.state()) {
-            case TAKEN -> "wanted from " + it.nextOffset();
-            case DAMAGED -> "damaged, wanted again from " + it.nextOffset();
-            case DONE -> "is in";
-          };
-      return "snapshot at %s %s, term %d".formatted(of(it.mark()), state, it.term());
-    } else if (message instanceof Message.TimeoutNow it) {
-      return "campaign now, term " + it.term();
-    } else if (message instanceof Message.ShortHeartbeat it) {
-      return "still leading, term " + it.term();
-    } else if (message instanceof Message.ShortHeartbeatResponse it) {
-      return "still following, term " + it.term();
-    }
-    throw new IllegalArgumentException("unknown message " + message);
+    return switch (message) {
+      case Message.PreVoteRequest it ->
+          "pre-vote for term %d? log to %d/%d".formatted(it.term(), it.lastIndex(), it.lastTerm());
+      case Message.PreVoteResponse it ->
+          "pre-vote " + (it.granted() ? "yes" : "no") + ", term " + it.term();
+      case Message.VoteRequest it -> {
+        String why = it.transfer() ? ", the leader wants it" : "";
+        yield "vote for term %d? log to %d/%d%s"
+            .formatted(it.term(), it.lastIndex(), it.lastTerm(), why);
+      }
+      case Message.VoteResponse it ->
+          "vote " + (it.granted() ? "yes" : "no") + ", term " + it.term();
+      case Message.AppendEntries it -> {
+        String what = it.entries().isEmpty() ? "heartbeat" : "append " + entries(it.entries());
+        yield "%s after %d/%d, term %d, committed %d"
+            .formatted(what, it.prevIndex(), it.prevTerm(), it.term(), it.leaderCommit());
+      }
+      case Message.AppendAccepted it -> "accepted to " + it.matchIndex() + ", term " + it.term();
+      case Message.AppendRejected it ->
+          "rejected after %d, term %d: here begins term %d at %d"
+              .formatted(it.prevIndex(), it.term(), it.conflictTerm(), it.conflictIndex());
+      case Message.InstallSnapshot it ->
+          "snapshot at %s, bytes from %d, term %d%s"
+              .formatted(of(it.mark()), it.offset(), it.term(), it.last() ? ", the last" : "");
+      case Message.SnapshotProgress it -> {
+        String state =
+            switch (it.state()) {
+              case TAKEN -> "wanted from " + it.nextOffset();
+              case DAMAGED -> "damaged, wanted again from " + it.nextOffset();
+              case DONE -> "is in";
+            };
+        yield "snapshot at %s %s, term %d".formatted(of(it.mark()), state, it.term());
+      }
+      case Message.TimeoutNow it -> "campaign now, term " + it.term();
+      case Message.ShortHeartbeat it -> "still leading, term " + it.term();
+      case Message.ShortHeartbeatResponse it -> "still following, term " + it.term();
+    };
   }
 
   private static String of(LogRecord record) {
-    if (record instanceof LogRecord.TermAndVote it) {
-      return "term " + it.state().term() + it.state().vote().map(v -> " vote " + v).orElse("");
-    } else if (record instanceof LogRecord.Appended it) {
-      return "append " + entries(it.entries());
-    } else if (record instanceof LogRecord.Truncated it) {
-      return "truncate from " + it.fromIndex();
-    } else if (record instanceof LogRecord.CompactedTo it) {
-      return it.mark().index() == 0
-          ? "members " + members(it.mark().membership())
-          : "compact to " + of(it.mark());
-    } else if (record instanceof LogRecord.SnapshotInstalled it) {
-      return "snapshot at " + of(it.mark());
-    }
-    throw new IllegalArgumentException("unknown record " + record);
+    return switch (record) {
+      case LogRecord.TermAndVote it ->
+          "term " + it.state().term() + it.state().vote().map(v -> " vote " + v).orElse("");
+      case LogRecord.Appended it -> "append " + entries(it.entries());
+      case LogRecord.Truncated it -> "truncate from " + it.fromIndex();
+      case LogRecord.CompactedTo it ->
+          it.mark().index() == 0
+              ? "members " + members(it.mark().membership())
+              : "compact to " + of(it.mark());
+      case LogRecord.SnapshotInstalled it -> "snapshot at " + of(it.mark());
+    };
   }
 
   private static String of(SnapshotMark mark) {

@@ -308,7 +308,7 @@ class ScopeTableTest {
       String rest = text;
       for (String name :
           sorts.keySet().stream()
-              .sorted(Comparator.comparing(String::length).reversed())
+              .sorted(Comparator.comparingInt(String::length).reversed())
               .toList()) {
         rest = rest.replace(name, sorts.get(name));
       }

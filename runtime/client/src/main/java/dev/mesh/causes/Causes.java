@@ -41,17 +41,18 @@ public final class Causes {
 
   /** Explains a failure of the client's own connections and files. */
   public static String describe(Throwable failure) {
-    if (failure instanceof NoSuchFileException) {
-      return missing(failure.getMessage());
-    } else if (failure instanceof AccessDeniedException) {
-      return denied(failure.getMessage());
-    } else if (failure instanceof ConnectException && failure.getMessage() == null) {
-      boolean isUnresolved =
-          Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
-              .anyMatch(UnresolvedAddressException.class::isInstance);
-      return isUnresolved ? "there is no host of that name" : "connection refused";
-    }
-    return Objects.requireNonNullElse(failure.getMessage(), failure.getClass().getSimpleName());
+    return switch (failure) {
+      case NoSuchFileException _ -> missing(failure.getMessage());
+      case AccessDeniedException _ -> denied(failure.getMessage());
+      case ConnectException _ when failure.getMessage() == null -> {
+        boolean isUnresolved =
+            Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                .anyMatch(UnresolvedAddressException.class::isInstance);
+        yield isUnresolved ? "there is no host of that name" : "connection refused";
+      }
+      default ->
+          Objects.requireNonNullElse(failure.getMessage(), failure.getClass().getSimpleName());
+    };
   }
 
   private static String missing(String file) {

@@ -74,39 +74,31 @@ final class Values {
   }
 
   static JsonNode write(Object value) {
-    if (value instanceof String
-        || value instanceof Duration
-        || value instanceof PeerId
-        || value instanceof URI) {
-      return NODES.textNode(value.toString());
-    } else if (value instanceof Instant it) {
-      return NODES.textNode(InstantText.of(it));
-    } else if (value instanceof Integer it) {
-      return NODES.numberNode(it);
-    } else if (value instanceof Long it) {
-      return NODES.numberNode(it);
-    } else if (value instanceof Double it) {
-      return NODES.numberNode(it);
-    } else if (value instanceof Boolean it) {
-      return NODES.booleanNode(it);
-    } else if (value instanceof Enum<?> it) {
-      return NODES.textNode(Wire.text(it));
-    } else if (value instanceof JsonNode it) {
-      return it;
-    } else if (value instanceof Record it) {
-      return Wire.write(it);
-    } else if (value instanceof Collection<?> all) {
-      ArrayNode array = NODES.arrayNode();
-      for (Object element : all) {
-        array.add(write(element));
+    return switch (value) {
+      case String _, Duration _, PeerId _, URI _ -> NODES.textNode(value.toString());
+      case Instant it -> NODES.textNode(InstantText.of(it));
+      case Integer it -> NODES.numberNode(it);
+      case Long it -> NODES.numberNode(it);
+      case Double it -> NODES.numberNode(it);
+      case Boolean it -> NODES.booleanNode(it);
+      case Enum<?> it -> NODES.textNode(Wire.text(it));
+      case JsonNode it -> it;
+      case Record it -> Wire.write(it);
+      case Collection<?> all -> {
+        ArrayNode array = NODES.arrayNode();
+        for (Object element : all) {
+          array.add(write(element));
+        }
+        yield array;
       }
-      return array;
-    } else if (value instanceof Map<?, ?> all) {
-      ObjectNode object = NODES.objectNode();
-      all.forEach((key, it) -> object.set(key.toString(), write(it)));
-      return object;
-    }
-    throw new IllegalArgumentException(value.getClass() + " has no form in JSON; see Wire");
+      case Map<?, ?> all -> {
+        ObjectNode object = NODES.objectNode();
+        all.forEach((key, it) -> object.set(key.toString(), write(it)));
+        yield object;
+      }
+      default ->
+          throw new IllegalArgumentException(value.getClass() + " has no form in JSON; see Wire");
+    };
   }
 
   static boolean isUnset(Object value) {

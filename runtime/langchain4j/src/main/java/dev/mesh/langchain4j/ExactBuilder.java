@@ -60,7 +60,7 @@ final class ExactBuilder<T> extends PlainSettings<T> {
 
   private static void checkRelease() {
     try {
-      Class<?> unused = HttpErrorResponseReceived.class;
+      var _ = HttpErrorResponseReceived.class;
     } catch (NoClassDefFoundError e) {
       throw unsupported("a release of LangChain4j without " + e.getMessage(), "use 1.24");
     }

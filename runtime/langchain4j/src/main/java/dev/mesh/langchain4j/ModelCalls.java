@@ -50,9 +50,9 @@ final class ModelCalls {
   private record Blocking(
       BiFunction<ChatRequest, ChatRequestOptions, ChatResponse> step,
       Consumer<ChatRequest> check,
-      @Override ChatRequestParameters defaultRequestParameters,
-      @Override ModelProvider provider,
-      @Override Set<Capability> supportedCapabilities)
+      ChatRequestParameters defaultRequestParameters,
+      ModelProvider provider,
+      Set<Capability> supportedCapabilities)
       implements ChatModel {
     @Override
     public ChatResponse chat(ChatRequest request, ChatRequestOptions options) {

@@ -47,7 +47,7 @@ public final class CheckpointActor extends AbstractBehavior<CheckpointActor.Comm
    * Makes a checkpoint once this peer has applied each group's log up to the index given in {@code
    * groups}.
    */
-  private sealed interface Request extends Command {
+  sealed interface Request extends Command {
     String backup();
 
     List<Manifest.Group> groups();

@@ -107,46 +107,28 @@ final class EffectExecutor {
 
   /** Carries out one effect, but sends no answers to clients. */
   void execute(Effect effect) {
-    if (effect instanceof Effect.Send it) {
-      parts.transport().send(it.to(), it.message());
-    } else if (effect instanceof Effect.Persist it) {
-      persist(it);
-    } else if (effect instanceof Effect.Apply it) {
-      onApplied(applier.apply(it.entries()));
-    } else if (effect instanceof Effect.Proposed it) {
-      clients.onProposed(it);
-    } else if (effect instanceof Effect.ReadReady it) {
-      clients.onReadReady(it);
-    } else if (effect instanceof Effect.Reconfigured it) {
-      admins.onReconfigured(it);
-    } else if (effect instanceof Effect.LeadershipTransferred it) {
-      admins.onLeadershipTransferred(it);
-    } else if (effect instanceof Effect.Refused it) {
-      refuse(it);
-    } else if (effect instanceof Effect.SetTimer it) {
-      timers.set(it.timer(), it.afterMillis());
-    } else if (effect instanceof Effect.CancelTimer it) {
-      timers.cancel(it.timer());
-    } else if (effect instanceof Effect.RoleChanged it) {
-      onRoleChanged(it);
-    } else if (effect instanceof Effect.ReadChunk it) {
-      readChunk(it);
-    } else if (effect instanceof Effect.CloseSnapshot it) {
-      snapshots.close(it.to());
-    } else if (effect instanceof Effect.WriteChunk it) {
-      snapshots.write(it);
-    } else if (effect instanceof Effect.InstallSnapshot it) {
-      install(it.mark());
-    } else if (effect instanceof Effect.KeepSegment it) {
-      segments.add(it.entries());
-    } else if (effect instanceof Effect.ReadSegment it) {
-      replica.tell(
-          new RaftReplica.CoreInput(
-              new Input.SegmentRead(it.to(), it.first(), segments.read(it.first()))));
-    } else if (effect instanceof Effect.DropSegments it) {
-      segments.dropUpTo(it.last());
-    } else {
-      throw new IllegalStateException("no rule for " + effect);
+    switch (effect) {
+      case Effect.Send it -> parts.transport().send(it.to(), it.message());
+      case Effect.Persist it -> persist(it);
+      case Effect.Apply it -> onApplied(applier.apply(it.entries()));
+      case Effect.Proposed it -> clients.onProposed(it);
+      case Effect.ReadReady it -> clients.onReadReady(it);
+      case Effect.Reconfigured it -> admins.onReconfigured(it);
+      case Effect.LeadershipTransferred it -> admins.onLeadershipTransferred(it);
+      case Effect.Refused it -> refuse(it);
+      case Effect.SetTimer it -> timers.set(it.timer(), it.afterMillis());
+      case Effect.CancelTimer it -> timers.cancel(it.timer());
+      case Effect.RoleChanged it -> onRoleChanged(it);
+      case Effect.ReadChunk it -> readChunk(it);
+      case Effect.CloseSnapshot it -> snapshots.close(it.to());
+      case Effect.WriteChunk it -> snapshots.write(it);
+      case Effect.InstallSnapshot it -> install(it.mark());
+      case Effect.KeepSegment it -> segments.add(it.entries());
+      case Effect.ReadSegment it ->
+          replica.tell(
+              new RaftReplica.CoreInput(
+                  new Input.SegmentRead(it.to(), it.first(), segments.read(it.first()))));
+      case Effect.DropSegments it -> segments.dropUpTo(it.last());
     }
   }
 

@@ -116,14 +116,13 @@ final class LinkedCalls extends AbstractBehavior<LinkedCalls.Command> {
 
   private Behavior<Command> onReceived(Received received) {
     CallFrame frame = received.frame();
-    if (frame.content() instanceof CallFrame.Commands it) {
-      replicas.pass(new GroupCall.Propose(frame.group(), it.commands(), replyTo(received)));
-    } else if (frame.content() instanceof CallFrame.Reads it) {
-      replicas.pass(new GroupCall.Read(frame.group(), it.ids(), replyTo(received)));
-    } else if (frame.content() instanceof CallFrame.Replied it) {
-      routes.routerOf(frame).ifPresent(router -> router.tell(it.reply()));
-    } else {
-      throw new IllegalStateException("no rule for " + frame.content());
+    switch (frame.content()) {
+      case CallFrame.Commands it ->
+          replicas.pass(new GroupCall.Propose(frame.group(), it.commands(), replyTo(received)));
+      case CallFrame.Reads it ->
+          replicas.pass(new GroupCall.Read(frame.group(), it.ids(), replyTo(received)));
+      case CallFrame.Replied it ->
+          routes.routerOf(frame).ifPresent(router -> router.tell(it.reply()));
     }
     return this;
   }

@@ -18,7 +18,7 @@ public record Write(OptionalLong expected, Optional<Duration> ttl) {
    * @throws MemoryException if a value is out of bounds
    */
   public Write {
-    var unused = new WriteOptions(expected, ttl, Optional.empty());
+    var _ = new WriteOptions(expected, ttl, Optional.empty());
   }
 
   public static Write ifVersion(long expected) {

@@ -120,45 +120,45 @@ final class CoreDriver {
   }
 
   void onInput(Input input) {
-    if (input instanceof Received it) {
-      carryOut(core.onMessages(it.id(), it.from(), it.messages()));
-      it.onDone().run();
-    } else if (input instanceof Persisted it && it.failure().isPresent()) {
-      throw new IllegalStateException(
-          "the pBFT replica '%s' cannot write".formatted(name), it.failure().get());
-    } else if (input instanceof Persisted it) {
-      carryOut(core.onPersisted(it.id(), it.number()));
-    } else if (input instanceof Flush) {
-      Map<Bytes, List<PbftEffect.Send>> due = unsent;
-      unsent = new LinkedHashMap<>();
-      due.forEach(this::flush);
-    } else {
-      throw new IllegalStateException("no rule for " + input);
+    switch (input) {
+      case Received it -> {
+        carryOut(core.onMessages(it.id(), it.from(), it.messages()));
+        it.onDone().run();
+      }
+      case Persisted it when it.failure().isPresent() ->
+          throw new IllegalStateException(
+              "the pBFT replica '%s' cannot write".formatted(name), it.failure().get());
+      case Persisted it -> carryOut(core.onPersisted(it.id(), it.number()));
+      case Flush _ -> {
+        Map<Bytes, List<PbftEffect.Send>> due = unsent;
+        unsent = new LinkedHashMap<>();
+        due.forEach(this::flush);
+      }
     }
   }
 
   void carryOut(List<EpochEffect> effects) {
     for (EpochEffect effect : effects) {
-      if (effect instanceof EpochEffect.Send it) {
-        send(it);
-      } else if (effect instanceof EpochEffect.Persist it) {
-        disks
-            .computeIfAbsent(it.id(), id -> new ReplicaDisk(service.host.store, id))
-            .write(
-                it.records(),
-                failure ->
-                    actor.accept(
-                        new Persisted(it.id(), it.number(), Optional.ofNullable(failure))));
-      } else if (effect instanceof EpochEffect.Listen it) {
-        registered.add(it.id());
-        service.transport.register(it.id(), new Inbox(it));
-      } else if (effect instanceof EpochEffect.Unlisten it) {
-        registered.remove(it.id());
-        service.transport.unregister(it.id());
-      } else if (effect instanceof EpochEffect.Accuse it) {
-        accuse(it.proof());
-      } else {
-        otherEffects.accept(effect);
+      switch (effect) {
+        case EpochEffect.Send it -> send(it);
+        case EpochEffect.Persist it ->
+            disks
+                .computeIfAbsent(it.id(), id -> new ReplicaDisk(service.host.store, id))
+                .write(
+                    it.records(),
+                    failure ->
+                        actor.accept(
+                            new Persisted(it.id(), it.number(), Optional.ofNullable(failure))));
+        case EpochEffect.Listen it -> {
+          registered.add(it.id());
+          service.transport.register(it.id(), new Inbox(it));
+        }
+        case EpochEffect.Unlisten it -> {
+          registered.remove(it.id());
+          service.transport.unregister(it.id());
+        }
+        case EpochEffect.Accuse it -> accuse(it.proof());
+        default -> otherEffects.accept(effect);
       }
     }
   }

@@ -211,14 +211,12 @@ final class PbftActor extends AbstractBehavior<PbftActor.Command> {
   }
 
   private void carryOut(EpochEffect effect) {
-    if (effect instanceof EpochEffect.HandedOver it) {
-      service.trustActor.accept(new TrustActor.HandedOver(it.group(), it.epoch()));
-    } else if (effect instanceof EpochEffect.Stopped it) {
-      onStopped(it.reason());
-    } else if (effect instanceof EpochEffect.Diverged it) {
-      onDiverged(it.sequence());
-    } else {
-      throw new IllegalStateException("no rule for " + effect);
+    switch (effect) {
+      case EpochEffect.HandedOver it ->
+          service.trustActor.accept(new TrustActor.HandedOver(it.group(), it.epoch()));
+      case EpochEffect.Stopped it -> onStopped(it.reason());
+      case EpochEffect.Diverged it -> onDiverged(it.sequence());
+      default -> throw new IllegalStateException("no rule for " + effect);
     }
   }
 

@@ -115,6 +115,7 @@ public final class EarlyCalls {
     return deferring(Tasks.class, ready -> ready);
   }
 
+  @SuppressWarnings("ReferenceEquality") // this is the equals of the proxy
   private <S> S deferring(Class<S> type, Function<Tasks, S> service) {
     InvocationHandler handler =
         (proxy, method, arguments) -> {

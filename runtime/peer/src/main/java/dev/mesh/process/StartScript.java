@@ -74,12 +74,11 @@ final class StartScript {
       return;
     }
     int answer = shell.getInputStream().read();
-    if (answer == 'f') {
-      throw CannotRunException.noFolder(command.folder().orElseThrow().asUtf8());
-    } else if (answer == 'p') {
-      throw CannotRunException.noProgram(command.words().get(0).asUtf8());
-    } else if (answer == 'x') {
-      throw CannotRunException.notExecutable(command.words().get(0).asUtf8());
+    switch (answer) {
+      case 'f' -> throw CannotRunException.noFolder(command.folder().orElseThrow().asUtf8());
+      case 'p' -> throw CannotRunException.noProgram(command.words().get(0).asUtf8());
+      case 'x' -> throw CannotRunException.notExecutable(command.words().get(0).asUtf8());
+      default -> {}
     }
   }
 

@@ -33,7 +33,7 @@ public record FailureGroup(
         .stream()
         .map(FailureGroup::of)
         .sorted(
-            Comparator.comparing(FailureGroup::count).reversed().thenComparing(FailureGroup::id))
+            Comparator.comparingInt(FailureGroup::count).reversed().thenComparing(FailureGroup::id))
         .toList();
   }
 

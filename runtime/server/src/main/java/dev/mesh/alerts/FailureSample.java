@@ -49,7 +49,8 @@ public record FailureSample(List<FailedTask> tasks, Map<String, Long> failedByKi
     Set<String> seen = tasks.stream().map(FailedTask::kind).collect(Collectors.toSet());
     List<String> others = new ArrayList<>(failedByKind.keySet());
     others.removeAll(seen);
-    others.sort(Comparator.comparing((String it) -> -failedByKind.get(it)).thenComparing(it -> it));
+    others.sort(
+        Comparator.comparingLong((String it) -> -failedByKind.get(it)).thenComparing(it -> it));
     CompletionStage<FailureSample> all = CompletableFuture.completedStage(this);
     for (String kind : others.subList(0, Math.min(OTHER_KINDS, others.size()))) {
       all =

@@ -146,8 +146,7 @@ final class LiveRoutes {
     private void readAgain(long tookNanos) {
       Duration age = Duration.ofNanos(System.nanoTime() - openedNanos);
       long pauseNanos = LivePace.pause(path, age, Duration.ofNanos(tookNanos)).toNanos();
-      var unused =
-          call.exchange().eventLoop().schedule(this::read, pauseNanos, TimeUnit.NANOSECONDS);
+      var _ = call.exchange().eventLoop().schedule(this::read, pauseNanos, TimeUnit.NANOSECONDS);
     }
   }
 

@@ -234,11 +234,10 @@ final class TaskLines implements Exchange.BodyReader {
     CompletableFuture<Void> drained =
         out.drained(isWritingValue ? Long.MAX_VALUE : MAX_UNSENT_BYTES).toCompletableFuture();
     if (!drained.isDone()) {
-      var unused = drained.thenRun(this::stepSoon);
+      var _ = drained.thenRun(this::stepSoon);
       return false;
     } else if (!reserve(COPIES * (heldBytes + splitter.heldBytes()))) {
-      var unused =
-          exchange.eventLoop().schedule(this::stepSoon, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+      var _ = exchange.eventLoop().schedule(this::stepSoon, RETRY_MILLIS, TimeUnit.MILLISECONDS);
       return false;
     }
     return true;

@@ -430,21 +430,21 @@ public class ServedPeer implements AgentHost {
 
   private Throwable problem(Throwable failure) {
     Throwable cause = Failures.unwrap(failure);
-    if (cause instanceof Operator.Starting) {
-      return Problem.starting(health());
-    } else if (cause instanceof GroupChangeException refusal) {
-      return switch (refusal.reason()) {
-        case UNKNOWN -> new Problem(404, "unknown", refusal.getMessage());
-        case CONFLICT -> new Problem(409, "conflict", refusal.getMessage());
-      };
-    } else if (cause instanceof ReplicatedLogException refusal) {
-      return switch (refusal.reason()) {
-        case OVERLOADED -> new Problem(429, "too-much", refusal.getMessage());
-        case OUTCOME_UNKNOWN -> Problem.outcomeUnknown(refusal.getMessage());
-        case UNAVAILABLE, TOO_LARGE -> new Problem(503, "unavailable", refusal.getMessage());
-      };
-    }
-    return cause;
+    return switch (cause) {
+      case Operator.Starting _ -> Problem.starting(health());
+      case GroupChangeException refusal ->
+          switch (refusal.reason()) {
+            case UNKNOWN -> new Problem(404, "unknown", refusal.getMessage());
+            case CONFLICT -> new Problem(409, "conflict", refusal.getMessage());
+          };
+      case ReplicatedLogException refusal ->
+          switch (refusal.reason()) {
+            case OVERLOADED -> new Problem(429, "too-much", refusal.getMessage());
+            case OUTCOME_UNKNOWN -> Problem.outcomeUnknown(refusal.getMessage());
+            case UNAVAILABLE, TOO_LARGE -> new Problem(503, "unavailable", refusal.getMessage());
+          };
+      default -> cause;
+    };
   }
 
   protected final <T> T started(Optional<T> service) {

@@ -71,6 +71,7 @@ final class Transactions {
   }
 
   /** Runs an action if the open transaction of this thread ends with a rollback. */
+  @SuppressWarnings("ReferenceEquality") // this is the equals of the proxy
   static void onRollback(Runnable action) {
     Class<?> type = CALLBACK.orElseThrow();
     Object identity = new Object();

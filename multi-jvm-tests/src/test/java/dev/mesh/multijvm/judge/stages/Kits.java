@@ -40,7 +40,7 @@ public final class Kits implements Venue {
         guests.compute(
             dialect, (any, it) -> it != null && it.isAlive() ? it : new Guest(dialect, ""));
     CompletableFuture<Void> played = new CompletableFuture<Void>().orTimeout(2, TimeUnit.MINUTES);
-    var unused =
+    var _ =
         played.whenComplete(
             (any, timeOut) -> Optional.ofNullable(timeOut).ifPresent(it -> guest.close()));
     try {

@@ -177,7 +177,7 @@ final class Operator {
     log.views.values().stream()
         .filter(it -> it.is("failed"))
         .map(Stage.View::id)
-        .sorted(Comparator.comparing(String::length).reversed())
+        .sorted(Comparator.comparingInt(String::length).reversed())
         .forEach(it -> attempt("RETRIED " + it, () -> stage.retry(it)));
     return log.now() > before;
   }

@@ -35,12 +35,12 @@ public final class SampleExactWorkflows implements BiConsumer<Mesh, String> {
     phase = phaseOfPeer;
     effects = mesh.memory("effects");
     mesh.workflows().handle(kind("saga"), this::saga);
-    mesh.workflows().handle(PARCEL, (unused, steps) -> "parcel");
+    mesh.workflows().handle(PARCEL, (_, steps) -> "parcel");
     mesh.workflows().handle(kind("trip"), this::trip);
     mesh.workflows().handle(kind("basket"), this::basket);
     mesh.workflows().handle(kind("backlog"), SampleExactWorkflows::backlog);
     mesh.workflows().handle(kind("wallet"), this::wallet);
-    mesh.workflows().handle(kind("glance"), (unused, steps) -> stateOf(steps));
+    mesh.workflows().handle(kind("glance"), (_, steps) -> stateOf(steps));
   }
 
   private static Kind<String, String> kind(String name) {

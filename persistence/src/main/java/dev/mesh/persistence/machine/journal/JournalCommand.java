@@ -271,39 +271,36 @@ public sealed interface JournalCommand {
   }
 
   private static JournalCommand decode(int kind, BinaryReader in) {
-    if (kind == Claim.KIND) {
-      return new Claim(in.text(), in.uuid(), in.i64());
-    } else if (kind == Claim.UNCONDITIONAL_KIND) {
-      return new Claim(in.text(), in.uuid(), Claim.ANY_EPOCH);
-    } else if (kind == Append.KIND || kind == Append.TAGGED_KIND) {
-      return new Append(
-          in.text(),
-          in.i64(),
-          in.text(),
-          in.i64(),
-          in.i32(),
-          in.list(BinaryReader::bytes),
-          kind == Append.KIND ? List.of() : in.list(EventTag::readFrom));
-    } else if (kind == ReplaceState.KIND) {
-      return new ReplaceState(in.text(), in.i64(), in.uuid(), in.bytes(), in.optionalText());
-    } else if (kind == DeleteTo.KIND) {
-      return new DeleteTo(in.text(), in.i64(), in.i64());
-    } else if (kind == SaveSnapshotPart.KIND) {
-      return new SaveSnapshotPart(
-          in.text(),
-          in.i64(),
-          SnapshotKey.readFrom(in),
-          in.i64(),
-          in.i32(),
-          in.i32(),
-          in.i32(),
-          in.bytes());
-    } else if (kind == DeleteSnapshots.KIND) {
-      return new DeleteSnapshots(in.text(), in.i64(), in.list(SnapshotKey::readFrom));
-    } else if (kind == RaiseNumbers.KIND) {
-      return new RaiseNumbers(in.i64());
-    }
-    throw unknown("kind " + kind);
+    return switch (kind) {
+      case Claim.KIND -> new Claim(in.text(), in.uuid(), in.i64());
+      case Claim.UNCONDITIONAL_KIND -> new Claim(in.text(), in.uuid(), Claim.ANY_EPOCH);
+      case Append.KIND, Append.TAGGED_KIND ->
+          new Append(
+              in.text(),
+              in.i64(),
+              in.text(),
+              in.i64(),
+              in.i32(),
+              in.list(BinaryReader::bytes),
+              kind == Append.KIND ? List.of() : in.list(EventTag::readFrom));
+      case ReplaceState.KIND ->
+          new ReplaceState(in.text(), in.i64(), in.uuid(), in.bytes(), in.optionalText());
+      case DeleteTo.KIND -> new DeleteTo(in.text(), in.i64(), in.i64());
+      case SaveSnapshotPart.KIND ->
+          new SaveSnapshotPart(
+              in.text(),
+              in.i64(),
+              SnapshotKey.readFrom(in),
+              in.i64(),
+              in.i32(),
+              in.i32(),
+              in.i32(),
+              in.bytes());
+      case DeleteSnapshots.KIND ->
+          new DeleteSnapshots(in.text(), in.i64(), in.list(SnapshotKey::readFrom));
+      case RaiseNumbers.KIND -> new RaiseNumbers(in.i64());
+      default -> throw unknown("kind " + kind);
+    };
   }
 
   private static UnreadableCommandException unknown(String what) {

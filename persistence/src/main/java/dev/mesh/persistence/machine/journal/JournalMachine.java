@@ -105,18 +105,14 @@ public final class JournalMachine implements MachinePart {
       return state.answer(replaceState(it, state, changes));
     }
     ActorState actor = actors.get(command.persistenceId());
-    if (command instanceof JournalCommand.Claim it) {
-      return actor.answer(claim(it, actor));
-    } else if (command instanceof JournalCommand.Append it) {
-      return actor.answer(append(it, actor, changes));
-    } else if (command instanceof JournalCommand.DeleteTo it) {
-      return actor.answer(deleteTo(it, actor, changes));
-    } else if (command instanceof JournalCommand.SaveSnapshotPart it) {
-      return actor.answer(saveSnapshotPart(it, actor, changes));
-    } else if (command instanceof JournalCommand.DeleteSnapshots it) {
-      return actor.answer(deleteSnapshots(it, actor, changes));
-    }
-    throw new IllegalStateException("no rule for " + command);
+    return switch (command) {
+      case JournalCommand.Claim it -> actor.answer(claim(it, actor));
+      case JournalCommand.Append it -> actor.answer(append(it, actor, changes));
+      case JournalCommand.DeleteTo it -> actor.answer(deleteTo(it, actor, changes));
+      case JournalCommand.SaveSnapshotPart it -> actor.answer(saveSnapshotPart(it, actor, changes));
+      case JournalCommand.DeleteSnapshots it -> actor.answer(deleteSnapshots(it, actor, changes));
+      default -> throw new IllegalStateException("no rule for " + command);
+    };
   }
 
   /**

@@ -26,27 +26,24 @@ final class JournalQueries {
   Bytes answer(Bytes encoded) {
     JournalQuery query = JournalQuery.decode(encoded);
     try (GroupView view = store.view()) {
-      if (query instanceof JournalQuery.State it) {
-        return state(view, it.persistenceId()).answer(Status.DONE).encode();
-      } else if (query instanceof JournalQuery.Replay it) {
-        return replay(view, it).encode();
-      } else if (query instanceof JournalQuery.Snapshots it) {
-        return snapshots(view, it).encode();
-      } else if (query instanceof JournalQuery.SnapshotPart it) {
-        Bytes part = view.get(JournalKeys.part(it.persistenceId(), it.key(), it.part()));
-        return part == null ? Bytes.EMPTY : part;
-      } else if (query instanceof JournalQuery.PersistenceIds it) {
-        return ids(view, it).encode();
-      } else if (query instanceof JournalQuery.Slices it) {
-        return new SlicesScan(view, it.after(), it.maxBytes(), it::matches)
-            .page(JournalKeys::committed)
-            .encode();
-      } else if (query instanceof JournalQuery.Tagged it) {
-        return new SlicesScan(view, it.after(), it.maxBytes(), id -> true)
-            .page(number -> JournalKeys.tagged(it.tag(), number))
-            .encode();
-      }
-      throw new IllegalStateException("no answer to " + query);
+      return switch (query) {
+        case JournalQuery.State it -> state(view, it.persistenceId()).answer(Status.DONE).encode();
+        case JournalQuery.Replay it -> replay(view, it).encode();
+        case JournalQuery.Snapshots it -> snapshots(view, it).encode();
+        case JournalQuery.SnapshotPart it -> {
+          Bytes part = view.get(JournalKeys.part(it.persistenceId(), it.key(), it.part()));
+          yield part == null ? Bytes.EMPTY : part;
+        }
+        case JournalQuery.PersistenceIds it -> ids(view, it).encode();
+        case JournalQuery.Slices it ->
+            new SlicesScan(view, it.after(), it.maxBytes(), it::matches)
+                .page(JournalKeys::committed)
+                .encode();
+        case JournalQuery.Tagged it ->
+            new SlicesScan(view, it.after(), it.maxBytes(), id -> true)
+                .page(number -> JournalKeys.tagged(it.tag(), number))
+                .encode();
+      };
     }
   }
 

@@ -65,27 +65,21 @@ public final class MemoryMachine implements MachinePart {
   }
 
   private MemoryAnswer apply(MemoryCommand command, GroupChanges changes) {
-    if (command instanceof MemoryCommand.Put it) {
-      return put(it, changes);
-    } else if (command instanceof MemoryCommand.Delete it) {
-      return delete(it, changes);
-    } else if (command instanceof MemoryCommand.Expire it) {
-      return expire(it.due(), lifetime -> lifetime.hasExpired(it.nowMillis()), changes);
-    } else if (command instanceof MemoryCommand.DropOrphans it) {
-      return expire(
-          it.due(),
-          lifetime -> lifetime.session().filter(it.sessions()::contains).isPresent(),
-          changes);
-    } else if (command instanceof MemoryCommand.ExpireOutlived it) {
-      return expireOutlived(it.entries(), changes);
-    } else if (command instanceof MemoryCommand.Add it) {
-      return add(it, changes);
-    } else if (command instanceof Transact it) {
-      return transact(it, changes);
-    } else if (command instanceof MemoryCommand.RaiseRevision it) {
-      return raiseRevision(it.floor(), changes);
-    }
-    throw new IllegalStateException("no rule for " + command);
+    return switch (command) {
+      case MemoryCommand.Put it -> put(it, changes);
+      case MemoryCommand.Delete it -> delete(it, changes);
+      case MemoryCommand.Expire it ->
+          expire(it.due(), lifetime -> lifetime.hasExpired(it.nowMillis()), changes);
+      case MemoryCommand.DropOrphans it ->
+          expire(
+              it.due(),
+              lifetime -> lifetime.session().filter(it.sessions()::contains).isPresent(),
+              changes);
+      case MemoryCommand.ExpireOutlived it -> expireOutlived(it.entries(), changes);
+      case MemoryCommand.Add it -> add(it, changes);
+      case Transact it -> transact(it, changes);
+      case MemoryCommand.RaiseRevision it -> raiseRevision(it.floor(), changes);
+    };
   }
 
   /**

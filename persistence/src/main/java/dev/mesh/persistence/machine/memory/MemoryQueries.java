@@ -29,28 +29,18 @@ final class MemoryQueries {
   Bytes answer(Bytes encoded) {
     MemoryQuery query = MemoryQuery.decode(encoded);
     try (GroupView view = store.view()) {
-      if (query instanceof MemoryQuery.Get it) {
-        return new Found(entry(view, it.namespace(), it.key())).encode();
-      } else if (query instanceof MemoryQuery.Entries it) {
-        return entries(view, it).encode();
-      } else if (query instanceof MemoryQuery.Changes it) {
-        return changes(view, it).encode();
-      } else if (query instanceof MemoryQuery.Expired it) {
-        return expired(view, it).encode();
-      } else if (query instanceof MemoryQuery.Totals) {
-        return totals(view).encode();
-      } else if (query instanceof MemoryQuery.Sessions it) {
-        return new BinaryWriter(64).texts(sessions(view, it)).done();
-      } else if (query instanceof MemoryQuery.BoundTo it) {
-        return boundTo(view, it).encode();
-      } else if (query instanceof MemoryQuery.ChangedKeys it) {
-        return changedKeys(view, it).encode();
-      } else if (query instanceof MemoryQuery.Stamped it) {
-        return StampedEntry.encodeAll(stamped(view, it));
-      } else if (query instanceof MemoryQuery.Namespaces it) {
-        return new BinaryWriter(64).texts(namespaces(view, it)).done();
-      }
-      throw new IllegalStateException("no answer to " + query);
+      return switch (query) {
+        case MemoryQuery.Get it -> new Found(entry(view, it.namespace(), it.key())).encode();
+        case MemoryQuery.Entries it -> entries(view, it).encode();
+        case MemoryQuery.Changes it -> changes(view, it).encode();
+        case MemoryQuery.Expired it -> expired(view, it).encode();
+        case MemoryQuery.Totals _ -> totals(view).encode();
+        case MemoryQuery.Sessions it -> new BinaryWriter(64).texts(sessions(view, it)).done();
+        case MemoryQuery.BoundTo it -> boundTo(view, it).encode();
+        case MemoryQuery.ChangedKeys it -> changedKeys(view, it).encode();
+        case MemoryQuery.Stamped it -> StampedEntry.encodeAll(stamped(view, it));
+        case MemoryQuery.Namespaces it -> new BinaryWriter(64).texts(namespaces(view, it)).done();
+      };
     }
   }
 

@@ -241,18 +241,15 @@ public final class TaskMachine implements StateMachine {
 
   private CompletionStage<Answer> answer(Call call) {
     Function<TaskRow, TaskView> view = task -> TaskView.of(task.record());
-    Lookup lookup;
-    if (call instanceof ListCall.ListTasks list) {
-      lookup = TaskLists.list(state, list, view);
-    } else if (call instanceof ListCall.FindTasks find) {
-      lookup = TaskLists.list(state, find, view);
-    } else if (call instanceof ListCall.ListStuck stuck) {
-      lookup = TaskLists.list(state, stuck);
-    } else if (call instanceof Call.Get get) {
-      lookup = Lookup.find(state, get, get.id(), view);
-    } else {
-      throw new IllegalArgumentException("not a read-only call: " + call);
-    }
+
+    Lookup lookup =
+        switch (call) {
+          case ListCall.ListTasks list -> TaskLists.list(state, list, view);
+          case ListCall.FindTasks find -> TaskLists.list(state, find, view);
+          case ListCall.ListStuck stuck -> TaskLists.list(state, stuck);
+          case Call.Get get -> Lookup.find(state, get, get.id(), view);
+          default -> throw new IllegalArgumentException("not a read-only call: " + call);
+        };
     return lookup.readsDisk()
         ? read(lookup.answer())
         : CompletableFuture.completedStage(lookup.answer().get());

@@ -96,19 +96,16 @@ final class EpochReplica {
 
   private void carryOut(List<PbftEffect> effects) {
     for (PbftEffect effect : effects) {
-      if (effect instanceof PbftEffect.Send it) {
-        context.send(id, it.to(), it.message());
-      } else if (effect instanceof PbftEffect.Persist it) {
-        if (it.number() < firstStableWrite && has(it.records(), DiskRecord.Kind.STABLE)) {
-          firstStableWrite = it.number();
+      switch (effect) {
+        case PbftEffect.Send it -> context.send(id, it.to(), it.message());
+        case PbftEffect.Persist it -> {
+          if (it.number() < firstStableWrite && has(it.records(), DiskRecord.Kind.STABLE)) {
+            firstStableWrite = it.number();
+          }
+          context.add(new EpochEffect.Persist(id, it.number(), it.records()));
         }
-        context.add(new EpochEffect.Persist(id, it.number(), it.records()));
-      } else if (effect instanceof PbftEffect.Accuse it) {
-        context.add(new EpochEffect.Accuse(it.proof()));
-      } else if (effect instanceof PbftEffect.Diverged it) {
-        context.add(new EpochEffect.Diverged(it.sequence()));
-      } else {
-        throw new IllegalStateException("no rule for " + effect);
+        case PbftEffect.Accuse it -> context.add(new EpochEffect.Accuse(it.proof()));
+        case PbftEffect.Diverged it -> context.add(new EpochEffect.Diverged(it.sequence()));
       }
     }
   }

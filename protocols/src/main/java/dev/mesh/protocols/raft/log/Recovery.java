@@ -35,18 +35,12 @@ public final class Recovery {
 
   /** Replays the next record. */
   public void add(LogRecord record) {
-    if (record instanceof LogRecord.TermAndVote it) {
-      termAndVote(it.state());
-    } else if (record instanceof LogRecord.Appended it) {
-      it.entries().forEach(this::append);
-    } else if (record instanceof LogRecord.Truncated it) {
-      truncate(it.fromIndex());
-    } else if (record instanceof LogRecord.CompactedTo it) {
-      compact(it.mark());
-    } else if (record instanceof LogRecord.SnapshotInstalled it) {
-      replace(it.mark());
-    } else {
-      throw new IllegalArgumentException("unknown record " + record);
+    switch (record) {
+      case LogRecord.TermAndVote it -> termAndVote(it.state());
+      case LogRecord.Appended it -> it.entries().forEach(this::append);
+      case LogRecord.Truncated it -> truncate(it.fromIndex());
+      case LogRecord.CompactedTo it -> compact(it.mark());
+      case LogRecord.SnapshotInstalled it -> replace(it.mark());
     }
   }
 

@@ -135,28 +135,23 @@ public final class LedgerCalls {
 
   /** Returns the size of the payload, result or signal in a call. */
   public static int bytesOf(Call call) {
-    if (call instanceof Call.Submit submit) {
-      return submit.content().length();
-    } else if (call instanceof Call.SubmitAfter it) {
-      return bytesOf(it.submit());
-    } else if (call instanceof Call.SubmitAfterCall it) {
-      return bytesOf(it.submit());
-    } else if (call instanceof WorkerCall.FinishBriefly it) {
-      return bytesOf(it.finish());
-    } else if (call instanceof ContentCall.Signal signal) {
-      return signal.value().length();
-    } else if (call instanceof ContentCall.SignalOrStart it) {
-      return it.content().length() + bytesOf(it.signal());
-    } else if (call instanceof ContentCall.Post it) {
-      return it.start().map(TaskContent::length).orElse(0)
-          + bytesOf(it.signal())
-          + (int) it.headers().bytes();
-    } else if (call instanceof ContentCall.PutPiece it) {
-      return it.piece().data().length();
-    } else if (call instanceof Call.Deliver deliver) {
-      return deliver.letters().letters().stream().mapToInt(Letter::bytes).sum();
-    }
-    return call instanceof WorkerCall.Finish finish ? finish.result().bytes() : 0;
+    return switch (call) {
+      case Call.Submit submit -> submit.content().length();
+      case Call.SubmitAfter it -> bytesOf(it.submit());
+      case Call.SubmitAfterCall it -> bytesOf(it.submit());
+      case WorkerCall.FinishBriefly it -> bytesOf(it.finish());
+      case ContentCall.Signal signal -> signal.value().length();
+      case ContentCall.SignalOrStart it -> it.content().length() + bytesOf(it.signal());
+      case ContentCall.Post it ->
+          it.start().map(TaskContent::length).orElse(0)
+              + bytesOf(it.signal())
+              + (int) it.headers().bytes();
+      case ContentCall.PutPiece it -> it.piece().data().length();
+      case Call.Deliver deliver ->
+          deliver.letters().letters().stream().mapToInt(Letter::bytes).sum();
+      case WorkerCall.Finish finish -> finish.result().bytes();
+      default -> 0;
+    };
   }
 
   /**

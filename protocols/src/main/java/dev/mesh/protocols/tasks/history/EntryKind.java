@@ -364,7 +364,7 @@ public enum EntryKind {
         .filter(it -> it.prefix.indexOf(letter) == 0)
         .sorted(
             Comparator.<EntryKind, Boolean>comparing(it -> !it.has(EXACT))
-                .thenComparing(it -> -it.prefix.length()))
+                .thenComparingInt(it -> -it.prefix.length()))
         .toArray(EntryKind[]::new);
   }
 

@@ -153,6 +153,7 @@ final class EntryList extends AbstractList<HistoryEntry> implements RandomAccess
   }
 
   /** See {@link History#changedSince}. */
+  @SuppressWarnings("ReferenceEquality") // lists that share their items differ in few places
   int[] changedSince(EntryList earlier) {
     if (items == earlier.items && size >= earlier.size && replaced.equals(earlier.replaced)) {
       return new int[0]; // this list only extends the earlier one

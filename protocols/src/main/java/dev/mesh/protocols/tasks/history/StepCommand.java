@@ -255,23 +255,20 @@ public sealed interface StepCommand {
   }
 
   default void writeTo(BinaryWriter out) {
-    if (this instanceof Store it && it.tookMillis() != 0) {
-      out.u8(STORE_TIMED).text(it.name()).bytes(it.value()).i64(it.tookMillis());
-    } else if (this instanceof Store it) {
-      out.u8(STORE).text(it.name()).bytes(it.value());
-    } else if (this instanceof StartTimer it) {
-      out.u8(START_TIMER).text(it.name()).i64(it.millis()).text(it.note());
-    } else if (this instanceof StartChild it) {
-      out.u8(it.isDetached() && it.isOwned() ? START_OWNED_CHILD : START_CHILD)
-          .text(it.name())
-          .text(it.check())
-          .flag(it.isDetached());
-      it.content().writeTo(out);
-      out.optional(it.notification(), TaskContent::writeTo);
-    } else if (this instanceof RefuseChild it) {
-      out.u8(REFUSE_CHILD).text(it.name()).text(it.check()).text(it.why());
-    } else {
-      throw new IllegalStateException("no form for " + this);
+    switch (this) {
+      case Store it when it.tookMillis() != 0 ->
+          out.u8(STORE_TIMED).text(it.name()).bytes(it.value()).i64(it.tookMillis());
+      case Store it -> out.u8(STORE).text(it.name()).bytes(it.value());
+      case StartTimer it -> out.u8(START_TIMER).text(it.name()).i64(it.millis()).text(it.note());
+      case StartChild it -> {
+        out.u8(it.isDetached() && it.isOwned() ? START_OWNED_CHILD : START_CHILD)
+            .text(it.name())
+            .text(it.check())
+            .flag(it.isDetached());
+        it.content().writeTo(out);
+        out.optional(it.notification(), TaskContent::writeTo);
+      }
+      case RefuseChild it -> out.u8(REFUSE_CHILD).text(it.name()).text(it.check()).text(it.why());
     }
   }
 

@@ -199,105 +199,90 @@ public sealed interface Letter {
 
   /** Returns the large value that the letter's payload or result refers to. */
   default Optional<LargeValue> largeValue() {
-    if (this instanceof Start it) {
-      return LargeValue.referredBy(it.content().payload());
-    } else if (this instanceof Signal it) {
-      return LargeValue.referredBy(it.value());
-    } else if (this instanceof Returned it && it.end().status() == TaskRecord.Status.COMPLETED) {
-      return LargeValue.referredBy(it.end().output());
-    }
-    return this instanceof Ended it
-        ? it.result().flatMap(LargeValue::referredBy)
-        : Optional.empty();
+    return switch (this) {
+      case Start it -> LargeValue.referredBy(it.content().payload());
+      case Signal it -> LargeValue.referredBy(it.value());
+      case Returned it when it.end().status() == TaskRecord.Status.COMPLETED ->
+          LargeValue.referredBy(it.end().output());
+      case Ended it -> it.result().flatMap(LargeValue::referredBy);
+      default -> Optional.empty();
+    };
   }
 
   /** Returns at least the size of the binary form. */
   default int bytes() {
-    if (this instanceof Start it) {
-      return MAX_BYTES + it.content().length();
-    } else if (this instanceof Signal it) {
-      return 3 * MAX_BYTES + it.value().length() + (int) it.headers().bytes();
-    } else if (this instanceof Warn it) {
-      return MAX_BYTES + it.text().length();
-    } else if (this instanceof Piece it) {
-      return MAX_BYTES + it.piece().data().length();
-    } else if (this instanceof Returned it) {
-      return 2 * MAX_BYTES + it.end().output().length() + it.cause().map(Bytes::length).orElse(0);
-    } else if (this instanceof Terminate it) {
-      return 2 * MAX_BYTES + 3 * it.by().length();
-    } else if (this instanceof Mark) {
-      return 2 * MAX_BYTES;
-    } else if (this instanceof Probe it) {
-      return MAX_BYTES * (1 + it.passed().size());
-    } else if (this instanceof GiveUp it) {
-      return MAX_BYTES * (1 + it.keys().size());
-    }
-    return MAX_BYTES + (this instanceof Ended it ? it.result().map(Bytes::length).orElse(0) : 0);
+    return switch (this) {
+      case Start it -> MAX_BYTES + it.content().length();
+      case Signal it -> 3 * MAX_BYTES + it.value().length() + (int) it.headers().bytes();
+      case Warn it -> MAX_BYTES + it.text().length();
+      case Piece it -> MAX_BYTES + it.piece().data().length();
+      case Returned it ->
+          2 * MAX_BYTES + it.end().output().length() + it.cause().map(Bytes::length).orElse(0);
+      case Terminate it -> 2 * MAX_BYTES + 3 * it.by().length();
+      case Mark _ -> 2 * MAX_BYTES;
+      case Probe it -> MAX_BYTES * (1 + it.passed().size());
+      case GiveUp it -> MAX_BYTES * (1 + it.keys().size());
+      case Ended it -> MAX_BYTES + it.result().map(Bytes::length).orElse(0);
+      default -> MAX_BYTES;
+    };
   }
 
   default void writeTo(BinaryWriter out) {
-    if (this instanceof Watch it) {
-      out.u8(WATCH).text(it.task()).text(it.dependent());
-    } else if (this instanceof Unwatch it) {
-      out.u8(UNWATCH).text(it.task()).text(it.dependent());
-    } else if (this instanceof Ended it) {
-      out.u8(ENDED).text(it.task()).text(it.dependent()).flag(it.completed());
-      out.optional(it.result(), (result, to) -> to.bytes(result));
-    } else if (this instanceof Ask it) {
-      boolean isPlain = it.asker().equals(Asker.PLAIN);
-      it.limit().writeTo(out.u8(isPlain ? ASK : ASK_WITH_ASKER).i64(it.ticket()));
-      it.place().writeTo(out);
-      out.i64(it.steadyNow());
-      if (!isPlain) {
-        it.asker().writeTo(out);
+    switch (this) {
+      case Watch it -> out.u8(WATCH).text(it.task()).text(it.dependent());
+      case Unwatch it -> out.u8(UNWATCH).text(it.task()).text(it.dependent());
+      case Ended it -> {
+        out.u8(ENDED).text(it.task()).text(it.dependent()).flag(it.completed());
+        out.optional(it.result(), (result, to) -> to.bytes(result));
       }
-    } else if (this instanceof Start it) {
-      it.content().writeTo(out.u8(it.seed().isPresent() ? START_WITH_SEED : START).text(it.task()));
-      it.seed().ifPresent(seed -> seed.writeTo(out));
-    } else if (this instanceof Stop it) {
-      out.u8(STOP).text(it.task()).text(it.caller());
-    } else if (this instanceof Returned it) {
-      it.end().writeTo(out.u8(RETURNED).text(it.task()).text(it.caller()));
-      out.optional(it.cause(), (cause, to) -> to.bytes(cause));
-    } else if (this instanceof Piece it) {
-      it.piece().writeTo(out.u8(PIECE));
-    } else if (this instanceof Unpin it) {
-      it.value().writeTo(out.u8(UNPIN));
-    } else if (this instanceof Probe it) {
-      out.u8(PROBE).text(it.task());
-      out.list(
-          it.passed(), (one, to) -> to.text(one.task()).text(one.key()).u8(one.expendability()));
-      out.i32(it.hops());
-    } else if (this instanceof Overdue it) {
-      out.u8(OVERDUE).text(it.task()).text(it.caller());
-    } else if (this instanceof GiveUp it) {
-      out.u8(GIVE_UP).text(it.task()).texts(it.keys()).flag(it.isAwaitedByCleanup());
-    } else if (this instanceof Cancel it) {
-      out.u8(CANCEL).text(it.task()).text(it.parent());
-    } else if (this instanceof Signal it) {
-      out.u8(SIGNAL)
-          .text(it.task())
-          .text(it.parent())
-          .text(it.name())
-          .text(it.signalId())
-          .bytes(it.value());
-      it.headers().writeTo(out);
-    } else if (this instanceof Warn it) {
-      out.u8(WARN).text(it.task()).text(it.text());
-    } else if (this instanceof Terminate it) {
-      out.u8(TERMINATE).text(it.task()).text(it.by()).text(it.proxy());
-    } else if (this instanceof HasUndo it) {
-      out.u8(HAS_UNDO).text(it.task()).text(it.caller()).flag(it.isJob());
-    } else if (this instanceof Retry it) {
-      out.u8(RETRY).text(it.task()).text(it.caller());
-    } else if (this instanceof Mark it) {
-      out.u8(MARK).text(it.task()).text(it.caller()).text(it.entry()).text(it.value());
-    } else if (this instanceof Grant it) {
-      out.u8(GRANT).i64(it.ticket()).text(it.task());
-    } else if (this instanceof Release it) {
-      out.u8(RELEASE).i64(it.ticket()).i64(it.freeInMillis());
-    } else {
-      throw new IllegalStateException("no form for " + this);
+      case Ask it -> {
+        boolean isPlain = it.asker().equals(Asker.PLAIN);
+        it.limit().writeTo(out.u8(isPlain ? ASK : ASK_WITH_ASKER).i64(it.ticket()));
+        it.place().writeTo(out);
+        out.i64(it.steadyNow());
+        if (!isPlain) {
+          it.asker().writeTo(out);
+        }
+      }
+      case Start it -> {
+        it.content()
+            .writeTo(out.u8(it.seed().isPresent() ? START_WITH_SEED : START).text(it.task()));
+        it.seed().ifPresent(seed -> seed.writeTo(out));
+      }
+      case Stop it -> out.u8(STOP).text(it.task()).text(it.caller());
+      case Returned it -> {
+        it.end().writeTo(out.u8(RETURNED).text(it.task()).text(it.caller()));
+        out.optional(it.cause(), (cause, to) -> to.bytes(cause));
+      }
+      case Piece it -> it.piece().writeTo(out.u8(PIECE));
+      case Unpin it -> it.value().writeTo(out.u8(UNPIN));
+      case Probe it -> {
+        out.u8(PROBE).text(it.task());
+        out.list(
+            it.passed(), (one, to) -> to.text(one.task()).text(one.key()).u8(one.expendability()));
+        out.i32(it.hops());
+      }
+      case Overdue it -> out.u8(OVERDUE).text(it.task()).text(it.caller());
+      case GiveUp it ->
+          out.u8(GIVE_UP).text(it.task()).texts(it.keys()).flag(it.isAwaitedByCleanup());
+      case Cancel it -> out.u8(CANCEL).text(it.task()).text(it.parent());
+      case Signal it -> {
+        out.u8(SIGNAL)
+            .text(it.task())
+            .text(it.parent())
+            .text(it.name())
+            .text(it.signalId())
+            .bytes(it.value());
+        it.headers().writeTo(out);
+      }
+      case Warn it -> out.u8(WARN).text(it.task()).text(it.text());
+      case Terminate it -> out.u8(TERMINATE).text(it.task()).text(it.by()).text(it.proxy());
+      case HasUndo it -> out.u8(HAS_UNDO).text(it.task()).text(it.caller()).flag(it.isJob());
+      case Retry it -> out.u8(RETRY).text(it.task()).text(it.caller());
+      case Mark it ->
+          out.u8(MARK).text(it.task()).text(it.caller()).text(it.entry()).text(it.value());
+      case Grant it -> out.u8(GRANT).i64(it.ticket()).text(it.task());
+      case Release it -> out.u8(RELEASE).i64(it.ticket()).i64(it.freeInMillis());
     }
   }
 

@@ -140,7 +140,9 @@ public final class BufferedRows {
     @Override
     public boolean visit(Key key, Bytes value) {
       boolean isReplaced = false;
-      while (goesOn && next != null && direction * next.getKey().compareTo(key) <= 0) {
+      while (goesOn
+          && next != null
+          && direction * Integer.signum(next.getKey().compareTo(key)) <= 0) {
         isReplaced = next.getKey().equals(key);
         visitNext();
       }

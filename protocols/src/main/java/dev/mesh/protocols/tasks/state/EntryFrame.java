@@ -196,64 +196,48 @@ final class EntryFrame implements LedgerEntry.Applier {
   private void receive(int from, Letter letter) {
     entry.workOn("");
     entry.charge(LedgerBounds.TOUCH_BYTES);
-    if (letter instanceof Letter.Watch it) {
-      state.watchers.receive(it);
-    } else if (letter instanceof Letter.Unwatch it) {
-      state.watchers.receive(it);
-    } else if (letter instanceof Letter.Ended it) {
-      state.dependencies.receive(it);
-    } else if (letter instanceof Letter.Ask it) {
-      state.limits.receive(from, it);
-    } else if (letter instanceof Letter.Release it) {
-      state.limits.receive(from, it);
-    } else if (letter instanceof Letter.Grant it) {
-      // Without such a task, the request was withdrawn, and that letter takes the permit back.
-      entry.workOn(it.task());
-      Optional<TaskRow> task = state.tasks.open(it.task());
-      entry.charge(task.map(TaskRow::bytes).orElse(0));
-      if (task.filter(asker -> asker.permit().ticket() == it.ticket()).isPresent()) {
-        state.tasks.change(task, asker -> asker.with(asker.permit().granted(entry.steady())));
-      } else {
-        state.tasks.change(
-            task.filter(asker -> !asker.seat().permits().isEmpty()),
-            asker -> state.firstLimits.granted(asker, it.ticket()));
+    switch (letter) {
+      case Letter.Watch it -> state.watchers.receive(it);
+      case Letter.Unwatch it -> state.watchers.receive(it);
+      case Letter.Ended it -> state.dependencies.receive(it);
+      case Letter.Ask it -> state.limits.receive(from, it);
+      case Letter.Release it -> state.limits.receive(from, it);
+      case Letter.Grant it -> {
+        // Without such a task, the request was withdrawn, and that letter takes the permit back.
+        entry.workOn(it.task());
+        Optional<TaskRow> task = state.tasks.open(it.task());
+        entry.charge(task.map(TaskRow::bytes).orElse(0));
+        if (task.filter(asker -> asker.permit().ticket() == it.ticket()).isPresent()) {
+          state.tasks.change(task, asker -> asker.with(asker.permit().granted(entry.steady())));
+        } else {
+          state.tasks.change(
+              task.filter(asker -> !asker.seat().permits().isEmpty()),
+              asker -> state.firstLimits.granted(asker, it.ticket()));
+        }
       }
-    } else if (letter instanceof Letter.Piece it) {
-      state.mail.receivePiece(from, it.piece());
-    } else if (letter instanceof Letter.Unpin it) {
-      state.attachments.values().use(it.value(), Account.fromLedger(from), -1);
-    } else if (letter instanceof Letter.Start it) {
-      state.proxied.receive(it);
-    } else if (letter instanceof Letter.Stop it) {
-      state.proxied.receive(it);
-    } else if (letter instanceof Letter.Returned it) {
-      state.proxies.receive(it);
-    } else if (letter instanceof Letter.Cancel it) {
-      state.childOrders.receive(it);
-    } else if (letter instanceof Letter.Signal it) {
-      state.childOrders.receive(it);
-    } else if (letter instanceof Letter.Warn it) {
-      state.childOrders.receive(it);
-    } else if (letter instanceof Letter.Mark it) {
-      state.proxies.receive(it);
-    } else if (letter instanceof Letter.Terminate it) {
-      new Terminations(state).receive(it, today);
-    } else if (letter instanceof Letter.HasUndo it) {
-      state.earlyStops.receive(it);
-    } else if (letter instanceof Letter.Retry it) {
-      RetryRefusals.warningFor(state, it)
-          .ifPresent(warning -> state.mail.send(state.entry.ledger().homeOf(it.caller()), warning));
-      RetryRefusals.allowedBy(state, it)
-          .filter(child -> !today.isDiscarded(child))
-          .ifPresent(today::reopen);
-    } else if (letter instanceof Letter.Probe it) {
-      state.deadlocks.receive(it);
-    } else if (letter instanceof Letter.Overdue it) {
-      state.deadlocks.receive(it);
-    } else if (letter instanceof Letter.GiveUp it) {
-      state.deadlocks.receive(it);
-    } else {
-      throw new IllegalArgumentException("no rule for " + letter);
+      case Letter.Piece it -> state.mail.receivePiece(from, it.piece());
+      case Letter.Unpin it ->
+          state.attachments.values().use(it.value(), Account.fromLedger(from), -1);
+      case Letter.Start it -> state.proxied.receive(it);
+      case Letter.Stop it -> state.proxied.receive(it);
+      case Letter.Returned it -> state.proxies.receive(it);
+      case Letter.Cancel it -> state.childOrders.receive(it);
+      case Letter.Signal it -> state.childOrders.receive(it);
+      case Letter.Warn it -> state.childOrders.receive(it);
+      case Letter.Mark it -> state.proxies.receive(it);
+      case Letter.Terminate it -> new Terminations(state).receive(it, today);
+      case Letter.HasUndo it -> state.earlyStops.receive(it);
+      case Letter.Retry it -> {
+        RetryRefusals.warningFor(state, it)
+            .ifPresent(
+                warning -> state.mail.send(state.entry.ledger().homeOf(it.caller()), warning));
+        RetryRefusals.allowedBy(state, it)
+            .filter(child -> !today.isDiscarded(child))
+            .ifPresent(today::reopen);
+      }
+      case Letter.Probe it -> state.deadlocks.receive(it);
+      case Letter.Overdue it -> state.deadlocks.receive(it);
+      case Letter.GiveUp it -> state.deadlocks.receive(it);
     }
   }
 }

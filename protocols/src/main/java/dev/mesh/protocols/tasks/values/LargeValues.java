@@ -34,7 +34,7 @@ public final class LargeValues {
   private static final long REUSE_MILLIS = 60_000;
 
   /** The row of a value. */
-  private static final class Info {
+  private static final class ValueInfo {
     /** One bit for each stored piece. */
     long pieces;
 
@@ -58,9 +58,9 @@ public final class LargeValues {
           .done();
     }
 
-    static Info fromBytes(Bytes row) {
+    static ValueInfo fromBytes(Bytes row) {
       BinaryReader in = new BinaryReader(row);
-      Info info = new Info();
+      ValueInfo info = new ValueInfo();
       info.pieces = in.i64();
       info.keptUntil = in.i64();
       info.uploader = in.optional(Account::readFrom);
@@ -97,7 +97,7 @@ public final class LargeValues {
     return Table.PIECES.key().plus(value.name()).plus(index);
   }
 
-  private static Key endKey(LargeValue value, Info info) {
+  private static Key endKey(LargeValue value, ValueInfo info) {
     return Table.VALUE_ENDS.key().plus(info.keptUntil).endingIn(value.name());
   }
 
@@ -108,13 +108,13 @@ public final class LargeValues {
     return mayHaveRows;
   }
 
-  private Optional<Info> find(LargeValue value) {
-    return rows.get(keyOf(value)).map(Info::fromBytes);
+  private Optional<ValueInfo> find(LargeValue value) {
+    return rows.get(keyOf(value)).map(ValueInfo::fromBytes);
   }
 
   /** Returns whether an account pays for a value already. */
   public boolean countsFor(LargeValue value, Account account) {
-    return find(value).stream().flatMap(Info::payers).anyMatch(account::equals);
+    return find(value).stream().flatMap(ValueInfo::payers).anyMatch(account::equals);
   }
 
   public boolean isWhole(LargeValue value) {
@@ -147,7 +147,7 @@ public final class LargeValues {
     rows.forEach(
         table,
         (key, row) ->
-            Info.fromBytes(row)
+            ValueInfo.fromBytes(row)
                 .payers()
                 .forEach(it ->
                     visitor.accept(LargeValue.named(key.endingAfter(table, 0)).orElseThrow(), it)));
@@ -171,7 +171,7 @@ public final class LargeValues {
     update(piece.value(), info -> store(piece, info));
   }
 
-  private void store(LargeValue.Piece piece, Info info) {
+  private void store(LargeValue.Piece piece, ValueInfo info) {
     long bit = 1L << piece.index();
     if ((info.pieces & bit) == 0) {
       info.pieces |= bit;
@@ -195,7 +195,7 @@ public final class LargeValues {
 
   /** Deletes a value, unless it was used or uploaded again meanwhile. */
   public boolean drop(LargeValue value) {
-    Optional<Info> unused =
+    Optional<ValueInfo> unused =
         find(value).filter(it -> it.users.isEmpty() && it.keptUntil <= now.getAsLong());
     if (unused.isPresent()) {
       unlist(value, unused.get());
@@ -205,10 +205,10 @@ public final class LargeValues {
     return unused.isPresent();
   }
 
-  private void update(LargeValue value, Consumer<Info> change) {
-    Optional<Info> before = find(value);
+  private void update(LargeValue value, Consumer<ValueInfo> change) {
+    Optional<ValueInfo> before = find(value);
     before.ifPresent(it -> unlist(value, it));
-    Info info = before.orElseGet(Info::new);
+    ValueInfo info = before.orElseGet(ValueInfo::new);
     change.accept(info);
     info.payers().forEach(it -> space.add(it, value.length()));
     if (info.users.isEmpty()) {
@@ -218,7 +218,7 @@ public final class LargeValues {
     mayHaveRows = true;
   }
 
-  private void unlist(LargeValue value, Info info) {
+  private void unlist(LargeValue value, ValueInfo info) {
     info.payers().forEach(it -> space.add(it, -value.length()));
     if (info.users.isEmpty()) {
       rows.delete(endKey(value, info));

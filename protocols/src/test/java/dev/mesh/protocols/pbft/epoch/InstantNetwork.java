@@ -124,23 +124,22 @@ final class InstantNetwork {
 
     private void carryOut(EpochCore core, List<EpochEffect> effects) {
       for (EpochEffect effect : effects) {
-        if (effect instanceof EpochEffect.Send it) {
-          nodes.values().stream()
-              .filter(to -> it.to().contains(to.self()) && !isLost.test(it))
-              .forEach(to -> due.add(() -> to.receive(key, it.id(), it.message())));
-        } else if (effect instanceof EpochEffect.Persist it) {
-          it.records().forEach(record -> write(read(it.id()), record));
-          due.add(() -> carryOut(core, core.onPersisted(it.id(), it.number())));
-        } else if (effect instanceof EpochEffect.Listen it) {
-          listeners.put(it.id(), new Listener(core, it.gate()));
-        } else if (effect instanceof EpochEffect.Unlisten it) {
-          listeners.remove(it.id());
-        } else if (effect instanceof EpochEffect.Publish it) {
-          due.add(() -> carryOut(member, member.onMandate(it.mandate())));
-        } else if (effect instanceof EpochEffect.HandedOver it) {
-          due.add(() -> carryOut(succession, succession.onHandedOver(it.group(), it.epoch())));
-        } else {
-          throw new AssertionError(effect);
+        switch (effect) {
+          case EpochEffect.Send it ->
+              nodes.values().stream()
+                  .filter(to -> it.to().contains(to.self()) && !isLost.test(it))
+                  .forEach(to -> due.add(() -> to.receive(key, it.id(), it.message())));
+          case EpochEffect.Persist it -> {
+            it.records().forEach(record -> write(read(it.id()), record));
+            due.add(() -> carryOut(core, core.onPersisted(it.id(), it.number())));
+          }
+          case EpochEffect.Listen it -> listeners.put(it.id(), new Listener(core, it.gate()));
+          case EpochEffect.Unlisten it -> listeners.remove(it.id());
+          case EpochEffect.Publish it ->
+              due.add(() -> carryOut(member, member.onMandate(it.mandate())));
+          case EpochEffect.HandedOver it ->
+              due.add(() -> carryOut(succession, succession.onHandedOver(it.group(), it.epoch())));
+          default -> throw new AssertionError(effect);
         }
       }
     }

@@ -47,38 +47,25 @@ final class Callers {
 
   /** Returns the id of the task that a call is about. */
   static Optional<String> idIn(Call call) {
-    if (call instanceof Call.Submit it) {
-      return Optional.of(it.id());
-    } else if (call instanceof Call.Get it) {
-      return Optional.of(it.id());
-    } else if (call instanceof Call.Cancel it) {
-      return Optional.of(it.id());
-    } else if (call instanceof Call.CancelIfOpen it) {
-      return Optional.of(it.id());
-    } else if (call instanceof Call.Retry it) {
-      return Optional.of(it.id());
-    } else if (call instanceof ContentCall.Signal it) {
-      return Optional.of(it.id());
-    } else if (call instanceof WorkerCall.Assign it) {
-      return Optional.of(it.id());
-    } else if (call instanceof WorkerCall.GiveBack it) {
-      return Optional.of(it.id());
-    } else if (call instanceof Call.Glance it) {
-      return Optional.of(it.id());
-    } else if (call instanceof WorkerCall.Progress it) {
-      return Optional.of(it.id());
-    } else if (call instanceof WorkerCall.FinishBriefly it) {
-      return idIn(it.finish());
-    } else if (call instanceof KeyCall.Skip it) {
-      return Optional.of(it.id());
-    } else if (call instanceof ContentCall.ReadStream it) {
-      return Optional.of(it.id());
-    } else if (call instanceof OperatorCall.PlanRepair it) {
-      return Optional.of(it.id());
-    } else if (call instanceof OperatorCall.RepairTask it) {
-      return Optional.of(it.id());
-    }
-    return call instanceof WorkerCall.Finish it ? Optional.of(it.result().id()) : Optional.empty();
+    return switch (call) {
+      case Call.Submit it -> Optional.of(it.id());
+      case Call.Get it -> Optional.of(it.id());
+      case Call.Cancel it -> Optional.of(it.id());
+      case Call.CancelIfOpen it -> Optional.of(it.id());
+      case Call.Retry it -> Optional.of(it.id());
+      case ContentCall.Signal it -> Optional.of(it.id());
+      case WorkerCall.Assign it -> Optional.of(it.id());
+      case WorkerCall.GiveBack it -> Optional.of(it.id());
+      case Call.Glance it -> Optional.of(it.id());
+      case WorkerCall.Progress it -> Optional.of(it.id());
+      case WorkerCall.FinishBriefly it -> idIn(it.finish());
+      case KeyCall.Skip it -> Optional.of(it.id());
+      case ContentCall.ReadStream it -> Optional.of(it.id());
+      case OperatorCall.PlanRepair it -> Optional.of(it.id());
+      case OperatorCall.RepairTask it -> Optional.of(it.id());
+      case WorkerCall.Finish it -> Optional.of(it.result().id());
+      default -> Optional.empty();
+    };
   }
 
   long nextNumber() {

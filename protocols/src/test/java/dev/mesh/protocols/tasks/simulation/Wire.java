@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 
 /** Carries the messages between the peers in their binary form. */
 final class Wire {
-  private enum Type {
+  enum Type {
     CALLS,
     ANSWERS,
     REPORT,
@@ -27,7 +27,7 @@ final class Wire {
    *
    * @param term the term of that leader
    */
-  private record Message(Type type, SimulatedLedger ledger, long term, Bytes body) {}
+  record Message(Type type, SimulatedLedger ledger, long term, Bytes body) {}
 
   final Network<Message> network;
   private final World world;

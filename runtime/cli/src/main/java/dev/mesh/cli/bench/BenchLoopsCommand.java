@@ -100,7 +100,7 @@ final class BenchLoopsCommand implements Callable<Integer> {
 
   private void measure(LoopRun run) {
     int windows = 1 + (turns - 1) / (workflows * LoopRun.WINDOW);
-    ProcessCost unused = run.ofShort(windows); // the warm-up
+    var _ = run.ofShort(windows); // the warm-up
     ProcessCost early = run.ofShort(windows);
     ProcessCost late = run.ofLong(steps, windows);
     Console console = Console.of(spec);

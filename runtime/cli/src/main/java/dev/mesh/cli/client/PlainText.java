@@ -60,6 +60,7 @@ public final class PlainText {
   }
 
   /** Formats numbers in the same way in every locale. */
+  @SuppressWarnings("AnnotateFormatMethod") // the annotation would be a dependency
   public static String format(String format, Object... values) {
     return String.format(Locale.ROOT, format, values);
   }

@@ -94,7 +94,7 @@ public final class AuditFiles {
     protected void subAppend(ILoggingEvent event) {
       super.subAppend(event);
       if (isFlushDue.compareAndSet(false, true)) {
-        var unused =
+        var _ =
             context
                 .getScheduledExecutorService()
                 .schedule(this::flush, FLUSH_MILLIS, TimeUnit.MILLISECONDS);

@@ -32,6 +32,7 @@ final class GlobPattern {
   }
 
   /** Returns whether a path below this folder could match. */
+  @SuppressWarnings("JdkObsolete") // only hitEnd tells whether a longer path could match
   boolean canMatchBelow(String folder) {
     Matcher matcher = regex.matcher(new Limited(folder + "/"));
     return matcher.matches() || matcher.hitEnd();

@@ -115,7 +115,7 @@ public final class RunCommand implements Callable<Integer> {
 
   private int runInputs() {
     Optional<Halt> halt = flow.halt();
-    TaskMetadata unused = tags.toMetadata(); // refuses a wrong tag or header before anything runs
+    var _ = tags.toMetadata(); // refuses a wrong tag or header before anything runs
 
     try (JobLog log = flow.joblog().orElse(null);
         Inputs inputs = inputOptions.open()) {

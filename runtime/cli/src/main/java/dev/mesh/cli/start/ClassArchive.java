@@ -142,7 +142,7 @@ public final class ClassArchive {
     try (Stream<Path> files = Files.list(folder)) {
       return files
           .filter(it -> it.getFileName().toString().matches("(all|peer)-.*\\.jsa"))
-          .sorted(Comparator.comparing((Path it) -> it.toFile().lastModified()).reversed())
+          .sorted(Comparator.comparingLong((Path it) -> it.toFile().lastModified()).reversed())
           .toList();
     }
   }

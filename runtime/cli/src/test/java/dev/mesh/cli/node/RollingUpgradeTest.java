@@ -163,7 +163,7 @@ class RollingUpgradeTest {
                 name,
                 MEMBERS.contains(name) ? MEMBERS.size() : 0,
                 ports.get("a"),
-                ports.computeIfAbsent(name, unused -> Ports.free()),
+                ports.computeIfAbsent(name, _ -> Ports.free()),
                 build);
     peers.put(name, TestNode.start(folder.resolve(name), settings));
   }

@@ -105,13 +105,13 @@ class GossipSimulationTest {
 
   /** Returns an approximate size. The real serializer is in another module. */
   private static int size(Object message) {
-    if (message instanceof GossipMessage.Branches it) {
-      return it.branches().size() * GossipMessage.Branch.WEIGHT;
-    } else if (message instanceof GossipMessage.Buckets it) {
-      return it.buckets().stream().mapToInt(GossipMessage.Bucket::weight).sum();
-    } else if (message instanceof GossipMessage.Updates it) {
-      return it.facts().stream().mapToInt(PeerFacts::weight).sum();
-    }
-    return message instanceof AggregationMessage.Share ? 200 : 60;
+    return switch (message) {
+      case GossipMessage.Branches it -> it.branches().size() * GossipMessage.Branch.WEIGHT;
+      case GossipMessage.Buckets it ->
+          it.buckets().stream().mapToInt(GossipMessage.Bucket::weight).sum();
+      case GossipMessage.Updates it -> it.facts().stream().mapToInt(PeerFacts::weight).sum();
+      case AggregationMessage.Share _ -> 200;
+      default -> 60;
+    };
   }
 }

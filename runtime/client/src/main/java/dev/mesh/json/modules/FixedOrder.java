@@ -217,11 +217,11 @@ public final class FixedOrder extends SimpleModule {
         return super.deserialize(in, context);
       } else if (isSet && in.isExpectedStartArrayToken()) {
         Set<Object> linked = new LinkedHashSet<>();
-        Object unused = super.deserialize(in, context, linked);
+        var _ = super.deserialize(in, context, linked);
         return HashOrder.wouldVary(linked) ? linked : hashed(linked);
       } else if (!isSet && in.isExpectedStartObjectToken()) {
         Map<Object, Object> linked = new LinkedHashMap<>();
-        Object unused = super.deserialize(in, context, linked);
+        var _ = super.deserialize(in, context, linked);
         return HashOrder.wouldVary(linked.keySet()) ? linked : hashed(linked);
       }
       return super.deserialize(in, context);

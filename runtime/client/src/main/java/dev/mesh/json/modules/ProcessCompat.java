@@ -17,7 +17,7 @@ public final class ProcessCompat {
    * @throws IllegalArgumentException if the variable has an unknown value
    */
   public static void check() {
-    var unused = Compat.chosenIn(System.getenv());
+    var _ = Compat.chosenIn(System.getenv());
   }
 
   public static boolean isRelease04() {

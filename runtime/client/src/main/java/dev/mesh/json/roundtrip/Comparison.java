@@ -282,7 +282,7 @@ final class Comparison {
   /** Lets an object compute its JSON, hash code and text, so that its caches are no difference. */
   private static void fillCaches(Object value) {
     try {
-      var unused = List.of(jsonOf(value), value.hashCode(), String.valueOf(value));
+      var _ = List.of(jsonOf(value), value.hashCode(), String.valueOf(value));
     } catch (RuntimeException | StackOverflowError hasNone) {
       // The fields are compared as they are.
     }

@@ -223,7 +223,7 @@ final class HostedRun extends ForwardingHost implements Parking {
   void evictAndWait() {
     evict();
     try {
-      boolean unused = left.await(LEAVE_MILLIS, TimeUnit.MILLISECONDS);
+      var _ = left.await(LEAVE_MILLIS, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

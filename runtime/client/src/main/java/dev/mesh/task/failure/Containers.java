@@ -124,30 +124,25 @@ final class Containers {
   }
 
   static Object readOnly(Object substitute) {
-    if (substitute instanceof NavigableMap<?, ?> it) {
-      return Collections.unmodifiableNavigableMap(it);
-    } else if (substitute instanceof Map<?, ?> it) {
-      return Collections.unmodifiableMap(it);
-    } else if (substitute instanceof NavigableSet<?> it) {
-      return Collections.unmodifiableNavigableSet(it);
-    } else if (substitute instanceof Set<?> it) {
-      return Collections.unmodifiableSet(it);
-    }
-    return Collections.unmodifiableList((List<?>) substitute);
+    return switch (substitute) {
+      case NavigableMap<?, ?> it -> Collections.unmodifiableNavigableMap(it);
+      case Map<?, ?> it -> Collections.unmodifiableMap(it);
+      case NavigableSet<?> it -> Collections.unmodifiableNavigableSet(it);
+      case Set<?> it -> Collections.unmodifiableSet(it);
+      default -> Collections.unmodifiableList((List<?>) substitute);
+    };
   }
 
   /** Returns the comparator or the class of enums that a container was made with, or null. */
   static Object argumentOf(Object value) throws IOException {
-    if (value instanceof SortedSet<?> it) {
-      return it.comparator();
-    } else if (value instanceof SortedMap<?, ?> it) {
-      return it.comparator();
-    } else if (value instanceof PriorityQueue<?> it) {
-      return it.comparator();
-    } else if (value instanceof EnumSet<?> it) {
-      return enumOf(it, it);
-    }
-    return value instanceof EnumMap<?, ?> it ? enumOf(it, it.keySet()) : null;
+    return switch (value) {
+      case SortedSet<?> it -> it.comparator();
+      case SortedMap<?, ?> it -> it.comparator();
+      case PriorityQueue<?> it -> it.comparator();
+      case EnumSet<?> it -> enumOf(it, it);
+      case EnumMap<?, ?> it -> enumOf(it, it.keySet());
+      default -> null;
+    };
   }
 
   private static Class<?> enumOf(Object container, Set<? extends Enum<?>> keys) throws IOException {

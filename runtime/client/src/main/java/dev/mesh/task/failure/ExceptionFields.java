@@ -64,6 +64,7 @@ record ExceptionFields(Class<?> type, List<Level> closed, Map<String, Field> ope
         || !type.getModule().isOpen(type.getPackageName(), ExceptionFields.class.getModule());
   }
 
+  @SuppressWarnings("ReferenceEquality") // there is one such loader
   static boolean isOfJdk(Class<?> type) {
     ClassLoader loader = type.getClassLoader();
     return loader == null || loader == ClassLoader.getPlatformClassLoader();

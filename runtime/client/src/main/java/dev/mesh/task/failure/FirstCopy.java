@@ -29,7 +29,7 @@ public record FirstCopy(Throwable original, Bytes entry, Throwable copy) {
       Throwable copy = FailureEntries.read(entry, loader);
       Throwable to = copy;
       for (int i = 0; i < MAX_CAUSES && to != null; i++) {
-        String unused = to.getMessage(); // a class may build its message from a field that is lost
+        var _ = to.getMessage(); // a class may build its message from a field that is lost
         to = to.getCause();
       }
       return Optional.of(new FirstCopy(original, entry, copy));

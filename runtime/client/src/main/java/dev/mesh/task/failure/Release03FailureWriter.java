@@ -58,18 +58,16 @@ final class Release03FailureWriter extends ObjectOutputStream {
 
   @Override
   protected Object replaceObject(Object value) {
-    if (value instanceof StackTraceElement[]) {
-      return new StackTraceElement[0];
-    } else if (value instanceof Optional<?> it) {
-      return new OptionalCopy(it.orElse(null));
-    } else if (value instanceof Record it && !(value instanceof Serializable)) {
-      return substituteFor(it).orElse(null);
-    } else if (value instanceof TasksException.NoRoom it) { // 0.3 lacks this class and the next
-      return new TasksException(it.code(), it.getMessage());
-    } else if (value instanceof WireException it) {
-      return new RuntimeException(it.getMessage());
-    }
-    return ExceptionCopies.isAllowed(value.getClass()) ? value : null;
+    return switch (value) {
+      case StackTraceElement[] _ -> new StackTraceElement[0];
+      case Optional<?> it -> new OptionalCopy(it.orElse(null));
+      case Record it when !(value instanceof Serializable) -> substituteFor(it).orElse(null);
+      case TasksException.NoRoom it ->
+          // 0.3 lacks this class and the next
+          new TasksException(it.code(), it.getMessage());
+      case WireException it -> new RuntimeException(it.getMessage());
+      default -> ExceptionCopies.isAllowed(value.getClass()) ? value : null;
+    };
   }
 
   private static Optional<RecordCopy> substituteFor(Record value) {

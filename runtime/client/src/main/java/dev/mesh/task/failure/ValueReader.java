@@ -64,7 +64,7 @@ final class ValueReader {
     try {
       for (Object it : objects.values()) {
         if (it instanceof Throwable failure) {
-          String unused = failure.getMessage();
+          var _ = failure.getMessage();
         }
       }
       return true;

@@ -183,6 +183,7 @@ final class ValueWriter {
         : node.put("bytes", mapped);
   }
 
+  @SuppressWarnings("ReferenceEquality") // an exception may override equals
   private JsonNode exception(Throwable failure, String path)
       throws IOException, IllegalAccessException {
     ExceptionFields fields = ExceptionFields.of(failure.getClass());

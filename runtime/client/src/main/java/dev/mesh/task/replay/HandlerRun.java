@@ -4,7 +4,6 @@ import dev.mesh.protocols.Bytes;
 import dev.mesh.protocols.directory.Behaviour;
 import dev.mesh.protocols.tasks.data.Compat;
 import dev.mesh.protocols.tasks.history.EntryKind;
-import dev.mesh.task.PermanentFailure;
 import dev.mesh.task.TaskHandler;
 import dev.mesh.task.failure.Refusals;
 import dev.mesh.task.replay.calls.StepCalls;
@@ -321,6 +320,6 @@ public final class HandlerRun extends TypedContext {
 
   /** Fails the task for good, also if the handler has begun to wait. */
   public void failForGood(String why) {
-    PermanentFailure unused = parts.end.refuse(why);
+    var _ = parts.end.refuse(why);
   }
 }

@@ -106,7 +106,7 @@ final class KeyBatch {
           ended.countDown();
         }
       });
-      boolean unused = ended.await(END_MILLIS - elapsedMillis(), TimeUnit.MILLISECONDS);
+      var _ = ended.await(END_MILLIS - elapsedMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException | RejectedExecutionException stopping) {
       // The results so far still count, and an interrupt must not cut their report short.
     }

@@ -154,7 +154,7 @@ class FailureEntriesTest {
             return 1;
           }
         };
-    TreeSet<String> byLength = new TreeSet<>(Comparator.comparing(String::length));
+    TreeSet<String> byLength = new TreeSet<>(Comparator.comparingInt(String::length));
     byLength.addAll(List.of("aa", "b"));
     Copy copy = copy(with(List.of(bean, new Part("a", 1, bean), new Strict(bean), own, byLength)));
     assertEquals(

@@ -114,6 +114,7 @@ final class RandomFailures {
     return failure;
   }
 
+  @SuppressWarnings("ReferenceEquality") // an exception may override equals
   private Throwable other(Throwable failure) {
     return drawn.get(0) == failure ? new IOException() : drawn.get(0);
   }

@@ -77,7 +77,7 @@ final class Shapes {
         }
       }
       for (Class<?> it = value.getClass();
-          it.getClassLoader() == getClass().getClassLoader();
+          getClass().getClassLoader().equals(it.getClassLoader());
           it = it.getSuperclass()) {
         for (Field field : it.getDeclaredFields()) {
           field.setAccessible(true);

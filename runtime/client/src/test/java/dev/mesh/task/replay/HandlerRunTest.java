@@ -376,7 +376,9 @@ class HandlerRunTest {
     Future<RunOutput> end =
         begin(steps -> {
           Pending<Void> late = steps.timer("late", Duration.ofHours(1));
-          return steps.first("race", List.of(steps.start(step("slow", this::hang)), late)) == late;
+          return steps
+              .first("race", List.of(steps.start(step("slow", this::hang)), late))
+              .equals(late);
         });
     await(hanging, 1);
     add("timer:late");
@@ -397,7 +399,7 @@ class HandlerRunTest {
     Script script =
         steps -> {
           Pending<byte[]> stop = steps.nextSignal("stop");
-          return steps.first("race", List.of(steps.start(slow), stop)) == stop;
+          return steps.first("race", List.of(steps.start(slow), stop)).equals(stop);
         };
     assertEquals("true", endOf(begin(script)).output().asUtf8());
   }
@@ -571,7 +573,7 @@ class HandlerRunTest {
           steps.step("two", () -> enough.release());
           return "";
         };
-    Future<RunOutput> unused = begin(script);
+    var _ = begin(script);
     await(hanging, 1);
     run.stop();
   }

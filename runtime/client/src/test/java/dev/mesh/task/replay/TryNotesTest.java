@@ -56,7 +56,7 @@ class TryNotesTest {
   private static final Step<String> SOUND = Step.of("pack", String.class, () -> "packed");
   private static final Step<String> BROKEN = failing(noRoute());
 
-  private interface Script {
+  interface Script {
     void run(Steps steps) throws Exception;
   }
 

@@ -136,14 +136,11 @@ public final class ProviderClient implements HttpClient {
     try {
       client.stream(request, parser).subscribe(inbox);
       for (Object next = take(inbox); next != Inbox.END; next = take(inbox)) {
-        if (next instanceof Throwable failure) {
-          throw new ProviderFailure(failure, request, errorHeaders);
-        } else if (next instanceof HttpErrorResponseReceived error) {
-          errorHeaders = error.headers();
-        } else if (next instanceof HttpResponseReceived head) {
-          onOpen.accept(head.response());
-        } else {
-          onEvent.accept((ServerSentEvent) next);
+        switch (next) {
+          case Throwable failure -> throw new ProviderFailure(failure, request, errorHeaders);
+          case HttpErrorResponseReceived error -> errorHeaders = error.headers();
+          case HttpResponseReceived head -> onOpen.accept(head.response());
+          default -> onEvent.accept((ServerSentEvent) next);
         }
       }
     } catch (IllegalArgumentException e) { // the JDK quotes an invalid header, such as a key

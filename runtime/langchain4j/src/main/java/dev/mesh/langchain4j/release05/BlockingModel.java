@@ -15,9 +15,9 @@ import java.util.function.BiFunction;
 /** The model behind a service's blocking methods. The real model and its listeners run in steps. */
 record BlockingModel(
     BiFunction<ChatRequest, ChatRequestOptions, ChatResponse> step,
-    @Override ChatRequestParameters defaultRequestParameters,
-    @Override ModelProvider provider,
-    @Override Set<Capability> supportedCapabilities)
+    ChatRequestParameters defaultRequestParameters,
+    ModelProvider provider,
+    Set<Capability> supportedCapabilities)
     implements ChatModel {
 
   static ChatModel of(ChatModel model, ModelSteps calls) {

@@ -118,28 +118,25 @@ final class Contents {
 
   /** Returns the elements of a {@linkplain #isContainer container}, with nulls. */
   static Stream<?> elementsOf(Object value) {
-    if (value instanceof Node node) {
-      int count = node.hasAttributes() ? node.getAttributes().getLength() : 0;
-      return Stream.concat(
-          Stream.of(node.getNodeValue(), node.getFirstChild(), node.getNextSibling()),
-          IntStream.range(0, count).mapToObj(it -> node.getAttributes().item(it)));
-    } else if (value instanceof Collection<?> collection) {
-      return collection.stream();
-    } else if (value instanceof Map<?, ?> map) {
-      return map.entrySet().stream().flatMap(Contents::elementsOf);
-    } else if (value instanceof Map.Entry<?, ?> entry) {
-      return Stream.of(entry.getKey(), entry.getValue());
-    } else if (value instanceof Optional<?> optional) {
-      return optional.stream();
-    } else if (value instanceof AtomicReference<?> reference) {
-      return Stream.ofNullable(reference.get());
-    } else if (value instanceof CompletableFuture<?> future) {
-      boolean isFailed = future.isCompletedExceptionally();
-      return Stream.of(future.isDone(), isFailed ? null : future.getNow(null));
-    } else if (value instanceof byte[] bytes) {
-      return Stream.of(Arrays.hashCode(bytes));
-    }
-    return IntStream.range(0, Array.getLength(value)).mapToObj(it -> Array.get(value, it));
+    return switch (value) {
+      case Node node -> {
+        int count = node.hasAttributes() ? node.getAttributes().getLength() : 0;
+        yield Stream.concat(
+            Stream.of(node.getNodeValue(), node.getFirstChild(), node.getNextSibling()),
+            IntStream.range(0, count).mapToObj(it -> node.getAttributes().item(it)));
+      }
+      case Collection<?> collection -> collection.stream();
+      case Map<?, ?> map -> map.entrySet().stream().flatMap(Contents::elementsOf);
+      case Map.Entry<?, ?> entry -> Stream.of(entry.getKey(), entry.getValue());
+      case Optional<?> optional -> optional.stream();
+      case AtomicReference<?> reference -> Stream.ofNullable(reference.get());
+      case CompletableFuture<?> future -> {
+        boolean isFailed = future.isCompletedExceptionally();
+        yield Stream.of(future.isDone(), isFailed ? null : future.getNow(null));
+      }
+      case byte[] bytes -> Stream.of(Arrays.hashCode(bytes));
+      default -> IntStream.range(0, Array.getLength(value)).mapToObj(it -> Array.get(value, it));
+    };
   }
 
   /** Hashes the state of an object of the JDK that is no container; 0 if that state is hidden. */

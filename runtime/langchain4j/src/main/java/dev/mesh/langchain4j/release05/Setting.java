@@ -30,7 +30,7 @@ final class Setting {
             .toList();
     Holders holders = Holders.withShared(roots);
     holders.leaves.sort(
-        Comparator.comparing((Holders.Leaf it) -> it.path().length())
+        Comparator.comparingInt((Holders.Leaf it) -> it.path().length())
             .thenComparing(Holders.Leaf::path)
             .thenComparing(it -> it.value().toString()));
     Set<String> values = new TreeSet<>(Set.of(hashOf(prompts)));

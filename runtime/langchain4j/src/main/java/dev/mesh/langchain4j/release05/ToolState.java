@@ -119,7 +119,7 @@ final class ToolState implements StepState {
         .map(Map.Entry::getValue)
         .sorted(
             Comparator.comparing((Holder it) -> !it.isData())
-                .thenComparing(it -> it.path().length())
+                .thenComparingInt(it -> it.path().length())
                 .thenComparing(Holder::path))
         .map(Holder::path)
         .distinct()
@@ -222,7 +222,7 @@ final class ToolState implements StepState {
         .filter(it -> changes.paths().contains(it.path()))
         .min(
             Comparator.comparing((Holder it) -> !isCertain.test(it))
-                .thenComparing(it -> changes.paths().indexOf(it.path())))
+                .thenComparingInt(it -> changes.paths().indexOf(it.path())))
         .ifPresent(it -> lose(it.path(), isCertain.test(it)));
   }
 

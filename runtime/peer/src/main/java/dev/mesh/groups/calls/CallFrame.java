@@ -47,15 +47,15 @@ public record CallFrame(GroupId group, long caller, Content content) {
   }
 
   private void write(GroupCall.Reply reply, BinaryWriter out) {
-    if (reply instanceof GroupCall.Answers it) {
-      begin(ANSWERS, out)
-          .list(it.answers(), (one, to) -> to.i64(one.id()).i64(one.index()).bytes(one.bytes()));
-    } else if (reply instanceof GroupCall.NotLeader it) {
-      writeIds(it.ids(), begin(NOT_LEADER, out)).optionalText(it.leader().map(PeerId::value));
-    } else if (reply instanceof GroupCall.Overloaded it) {
-      writeIds(it.ids(), begin(OVERLOADED, out)).text(it.why());
-    } else {
-      writeIds(((GroupCall.Unknown) reply).ids(), begin(UNKNOWN, out));
+    switch (reply) {
+      case GroupCall.Answers it ->
+          begin(ANSWERS, out)
+              .list(
+                  it.answers(), (one, to) -> to.i64(one.id()).i64(one.index()).bytes(one.bytes()));
+      case GroupCall.NotLeader it ->
+          writeIds(it.ids(), begin(NOT_LEADER, out)).optionalText(it.leader().map(PeerId::value));
+      case GroupCall.Overloaded it -> writeIds(it.ids(), begin(OVERLOADED, out)).text(it.why());
+      case GroupCall.Unknown it -> writeIds(it.ids(), begin(UNKNOWN, out));
     }
   }
 

@@ -242,16 +242,12 @@ public final class GroupRouter extends AbstractBehavior<GroupRouter.Command> {
 
   private Behavior<Command> onReply(Replied replied) {
     GroupCall.Reply reply = replied.reply();
-    if (reply instanceof GroupCall.Answers answers) {
-      answers.answers().forEach(pending::answer);
-    } else if (reply instanceof GroupCall.NotLeader notLeader) {
-      onNotLeader(notLeader);
-    } else if (reply instanceof GroupCall.Overloaded overloaded) {
-      overloaded.ids().forEach(id -> pending.refuse(id, overloaded.why()));
-    } else if (reply instanceof GroupCall.Unknown unknown) {
-      unknown.ids().forEach(this::retry);
-    } else {
-      throw new IllegalStateException("no rule for " + reply);
+    switch (reply) {
+      case GroupCall.Answers answers -> answers.answers().forEach(pending::answer);
+      case GroupCall.NotLeader notLeader -> onNotLeader(notLeader);
+      case GroupCall.Overloaded overloaded ->
+          overloaded.ids().forEach(id -> pending.refuse(id, overloaded.why()));
+      case GroupCall.Unknown unknown -> unknown.ids().forEach(this::retry);
     }
     return this;
   }

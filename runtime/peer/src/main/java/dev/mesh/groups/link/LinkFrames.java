@@ -138,15 +138,20 @@ final class LinkFrames {
 
   static void read(byte[] frame, PeerId from, LinkTransport.Host host) throws IOException {
     int mark = frame.length > Short.BYTES ? ByteBuffer.wrap(frame).getChar() : 0;
-    if (mark == SERVICE) {
-      host.onMessage(from, Bytes.wrap(frame, Short.BYTES, frame.length - Short.BYTES));
-      return;
-    } else if (mark == CALL) {
-      host.onCall(from, Bytes.wrap(frame, Short.BYTES, frame.length - Short.BYTES));
-      return;
-    } else if (mark == PROBE) {
-      host.onProbe(from, frame[Short.BYTES] != 0);
-      return;
+    switch (mark) {
+      case SERVICE -> {
+        host.onMessage(from, Bytes.wrap(frame, Short.BYTES, frame.length - Short.BYTES));
+        return;
+      }
+      case CALL -> {
+        host.onCall(from, Bytes.wrap(frame, Short.BYTES, frame.length - Short.BYTES));
+        return;
+      }
+      case PROBE -> {
+        host.onProbe(from, frame[Short.BYTES] != 0);
+        return;
+      }
+      default -> {}
     }
     BinaryReader in = new BinaryReader(Bytes.wrap(frame));
     do {

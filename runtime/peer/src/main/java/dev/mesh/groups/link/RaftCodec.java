@@ -39,18 +39,19 @@ final class RaftCodec {
 
   /** Returns an upper bound of the bytes that {@link #write} writes. */
   static int sizeOf(Message message) {
-    if (message instanceof Message.AppendEntries append) {
-      int size = FIXED;
-      for (Entry entry : append.entries()) {
-        size += entry.size();
+    return switch (message) {
+      case Message.AppendEntries append -> {
+        int size = FIXED;
+        for (Entry entry : append.entries()) {
+          size += entry.size();
+        }
+        yield size;
       }
-      return size;
-    } else if (message instanceof Message.InstallSnapshot install) {
-      return FIXED + sizeOf(install.mark()) + install.chunk().length();
-    } else if (message instanceof Message.SnapshotProgress progress) {
-      return FIXED + sizeOf(progress.mark());
-    }
-    return FIXED;
+      case Message.InstallSnapshot install ->
+          FIXED + sizeOf(install.mark()) + install.chunk().length();
+      case Message.SnapshotProgress progress -> FIXED + sizeOf(progress.mark());
+      default -> FIXED;
+    };
   }
 
   private static int sizeOf(SnapshotMark mark) {
@@ -58,39 +59,39 @@ final class RaftCodec {
   }
 
   static void write(BinaryWriter out, Message message) {
-    if (message instanceof Message.AppendEntries it) {
-      out.u8(APPEND_ENTRIES).i64(it.term()).i64(it.prevIndex()).i64(it.prevTerm());
-      out.i32(it.entries().size());
-      it.entries().forEach(entry -> entry.writeTo(out));
-      out.i64(it.leaderCommit()).i64(it.round());
-    } else if (message instanceof Message.AppendAccepted it) {
-      out.u8(APPEND_ACCEPTED).i64(it.term()).i64(it.matchIndex()).i64(it.round());
-    } else if (message instanceof Message.AppendRejected it) {
-      out.u8(APPEND_REJECTED).i64(it.term()).i64(it.prevIndex());
-      out.i64(it.conflictTerm()).i64(it.conflictIndex()).i64(it.round());
-    } else if (message instanceof Message.PreVoteRequest it) {
-      out.u8(PRE_VOTE_REQUEST).i64(it.term()).i64(it.lastIndex()).i64(it.lastTerm());
-    } else if (message instanceof Message.PreVoteResponse it) {
-      out.u8(PRE_VOTE_RESPONSE).i64(it.term()).u8(flag(it.granted()));
-    } else if (message instanceof Message.VoteRequest it) {
-      out.u8(VOTE_REQUEST).i64(it.term()).i64(it.lastIndex()).i64(it.lastTerm());
-      out.u8(flag(it.transfer()));
-    } else if (message instanceof Message.VoteResponse it) {
-      out.u8(VOTE_RESPONSE).i64(it.term()).u8(flag(it.granted()));
-    } else if (message instanceof Message.InstallSnapshot it) {
-      it.mark().writeTo(out.u8(INSTALL_SNAPSHOT).i64(it.term()));
-      out.i64(it.offset()).bytes(it.chunk()).u8(flag(it.last())).i32(it.checksum());
-    } else if (message instanceof Message.SnapshotProgress it) {
-      it.mark().writeTo(out.u8(SNAPSHOT_PROGRESS).i64(it.term()));
-      out.i64(it.nextOffset()).u8(it.state().code());
-    } else if (message instanceof Message.TimeoutNow it) {
-      out.u8(TIMEOUT_NOW).i64(it.term());
-    } else if (message instanceof Message.ShortHeartbeat it) {
-      out.u8(SHORT_HEARTBEAT).i64(it.term());
-    } else if (message instanceof Message.ShortHeartbeatResponse it) {
-      out.u8(SHORT_HEARTBEAT_RESPONSE).i64(it.term());
-    } else {
-      throw new IllegalArgumentException("the message has no wire format: " + message);
+    switch (message) {
+      case Message.AppendEntries it -> {
+        out.u8(APPEND_ENTRIES).i64(it.term()).i64(it.prevIndex()).i64(it.prevTerm());
+        out.i32(it.entries().size());
+        it.entries().forEach(entry -> entry.writeTo(out));
+        out.i64(it.leaderCommit()).i64(it.round());
+      }
+      case Message.AppendAccepted it ->
+          out.u8(APPEND_ACCEPTED).i64(it.term()).i64(it.matchIndex()).i64(it.round());
+      case Message.AppendRejected it -> {
+        out.u8(APPEND_REJECTED).i64(it.term()).i64(it.prevIndex());
+        out.i64(it.conflictTerm()).i64(it.conflictIndex()).i64(it.round());
+      }
+      case Message.PreVoteRequest it ->
+          out.u8(PRE_VOTE_REQUEST).i64(it.term()).i64(it.lastIndex()).i64(it.lastTerm());
+      case Message.PreVoteResponse it ->
+          out.u8(PRE_VOTE_RESPONSE).i64(it.term()).u8(flag(it.granted()));
+      case Message.VoteRequest it -> {
+        out.u8(VOTE_REQUEST).i64(it.term()).i64(it.lastIndex()).i64(it.lastTerm());
+        out.u8(flag(it.transfer()));
+      }
+      case Message.VoteResponse it -> out.u8(VOTE_RESPONSE).i64(it.term()).u8(flag(it.granted()));
+      case Message.InstallSnapshot it -> {
+        it.mark().writeTo(out.u8(INSTALL_SNAPSHOT).i64(it.term()));
+        out.i64(it.offset()).bytes(it.chunk()).u8(flag(it.last())).i32(it.checksum());
+      }
+      case Message.SnapshotProgress it -> {
+        it.mark().writeTo(out.u8(SNAPSHOT_PROGRESS).i64(it.term()));
+        out.i64(it.nextOffset()).u8(it.state().code());
+      }
+      case Message.TimeoutNow it -> out.u8(TIMEOUT_NOW).i64(it.term());
+      case Message.ShortHeartbeat it -> out.u8(SHORT_HEARTBEAT).i64(it.term());
+      case Message.ShortHeartbeatResponse it -> out.u8(SHORT_HEARTBEAT_RESPONSE).i64(it.term());
     }
   }
 

@@ -90,6 +90,7 @@ final class HeldLocks {
   }
 
   /** Answers a request, and the re-entrant requests that wait behind it for the same lock. */
+  @SuppressWarnings("UndefinedEquals") // a future is equal only to itself
   private void granted(Grant grant, CompletableFuture<Lease> answer) {
     Map<CompletableFuture<Lease>, Lease> answers = new LinkedHashMap<>();
     synchronized (this) {

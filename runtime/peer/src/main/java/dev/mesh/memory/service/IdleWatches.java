@@ -61,6 +61,7 @@ final class IdleWatches {
   }
 
   /** Reads the keys that have changed. One read at a time is under way. */
+  @SuppressWarnings("ReferenceEquality") // each commit has a stage of its own
   private synchronized void read() {
     mustReadAgain = isReading;
     if (!isReading && !waiters.isEmpty()) {

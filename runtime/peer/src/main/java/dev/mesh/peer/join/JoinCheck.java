@@ -67,7 +67,7 @@ public final class JoinCheck {
 
   /** Returns whether the cluster has let this peer in, and has not removed it. */
   boolean isMember() {
-    return Cluster.get(system).selfMember().status() != MemberStatus.removed();
+    return !Cluster.get(system).selfMember().status().equals(MemberStatus.removed());
   }
 
   /** Returns whether this peer is a launched witness with the settings of an application. */

@@ -96,7 +96,7 @@ public final class ClusterMembership {
     Set<Member> unreachable = cluster.state().getUnreachable();
     List<Member> staying = members();
     staying.removeIf(
-        member -> member.status() == MemberStatus.leaving() && !unreachable.contains(member));
+        member -> member.status().equals(MemberStatus.leaving()) && !unreachable.contains(member));
     Function<Member, Optional<PeerId>> naming = member -> Optional.of(peerOrStranger(member));
     return new PartitionJudge.ClusterMembers(peers(staying, naming), peers(unreachable, naming));
   }
@@ -165,11 +165,11 @@ public final class ClusterMembership {
       return ClusterView.Standing.REMOVED;
     }
     MemberStatus status = cluster.selfMember().status();
-    if (status == MemberStatus.down()) {
+    if (status.equals(MemberStatus.down())) {
       return ClusterView.Standing.REMOVED;
     }
     // Pekko also reports "removed" for a member that has not joined yet.
-    return status == MemberStatus.removed() || status == MemberStatus.joining()
+    return status.equals(MemberStatus.removed()) || status.equals(MemberStatus.joining())
         ? ClusterView.Standing.OUTSIDE
         : ClusterView.Standing.MEMBER;
   }

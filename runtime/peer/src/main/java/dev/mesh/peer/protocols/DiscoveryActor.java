@@ -414,23 +414,23 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
   private void execute(List<Bootstrap.Effect> effects) {
     List<Bootstrap.Effect> following = new ArrayList<>();
     for (Bootstrap.Effect effect : effects) {
-      if (effect instanceof Bootstrap.Effect.StorePromise it) {
-        metadata.save(it.promise());
-        following.addAll(bootstrap.handle(new Bootstrap.Input.PromiseStored(it.promise())));
-      } else if (effect instanceof Bootstrap.Effect.StoreMesh it) {
-        metadata.save(it.mesh());
-        following.addAll(bootstrap.handle(new Bootstrap.Input.MeshStored(it.mesh())));
-      } else if (effect instanceof Bootstrap.Effect.MeshJoined it) {
-        LOG.info("This peer belongs to mesh {}", it.mesh().id());
-        report(new Report.Founded(it.mesh()));
-      } else if (effect instanceof Bootstrap.Effect.Announce it) {
-        handle(new Discovery.Input.AnnouncementChanged(monotonicMillis(), it.announcement()));
-      } else if (effect instanceof Bootstrap.Effect.Warn it) {
-        LOG.warn("{}", it.message());
-      } else if (effect instanceof Bootstrap.Effect.Stuck it) {
-        giveUp(new Report.CannotJoin(it.message()));
-      } else {
-        throw new IllegalStateException("no rule for " + effect);
+      switch (effect) {
+        case Bootstrap.Effect.StorePromise it -> {
+          metadata.save(it.promise());
+          following.addAll(bootstrap.handle(new Bootstrap.Input.PromiseStored(it.promise())));
+        }
+        case Bootstrap.Effect.StoreMesh it -> {
+          metadata.save(it.mesh());
+          following.addAll(bootstrap.handle(new Bootstrap.Input.MeshStored(it.mesh())));
+        }
+        case Bootstrap.Effect.MeshJoined it -> {
+          LOG.info("This peer belongs to mesh {}", it.mesh().id());
+          report(new Report.Founded(it.mesh()));
+        }
+        case Bootstrap.Effect.Announce it ->
+            handle(new Discovery.Input.AnnouncementChanged(monotonicMillis(), it.announcement()));
+        case Bootstrap.Effect.Warn it -> LOG.warn("{}", it.message());
+        case Bootstrap.Effect.Stuck it -> giveUp(new Report.CannotJoin(it.message()));
       }
     }
     if (!following.isEmpty()) {

@@ -35,18 +35,13 @@ sealed interface GossipWire extends GossipActor.Command, WireMessage {
   record Acknowledged(AggregationMessage.Ack message) implements OfAggregates {}
 
   static GossipWire of(GossipMessage message) {
-    if (message instanceof GossipMessage.Summary it) {
-      return new Summarised(it);
-    } else if (message instanceof GossipMessage.Branches it) {
-      return new Branched(it);
-    } else if (message instanceof GossipMessage.Buckets it) {
-      return new Compared(it);
-    } else if (message instanceof GossipMessage.Request it) {
-      return new Wanted(it);
-    } else if (message instanceof GossipMessage.Updates it) {
-      return new Told(it);
-    }
-    throw new IllegalStateException("no wire form for " + message);
+    return switch (message) {
+      case GossipMessage.Summary it -> new Summarised(it);
+      case GossipMessage.Branches it -> new Branched(it);
+      case GossipMessage.Buckets it -> new Compared(it);
+      case GossipMessage.Request it -> new Wanted(it);
+      case GossipMessage.Updates it -> new Told(it);
+    };
   }
 
   static GossipWire of(AggregationMessage message) {

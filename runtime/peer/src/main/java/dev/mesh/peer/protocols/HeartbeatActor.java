@@ -290,39 +290,40 @@ public final class HeartbeatActor extends AbstractBehavior<HeartbeatActor.Comman
   }
 
   private void execute(Effect effect) {
-    if (effect instanceof Effect.Send it) {
-      send(it.to(), HeartbeatWire.of(it.message()));
-    } else if (effect instanceof Effect.Probe it) {
-      probes.send(it.to());
-    } else if (effect instanceof Effect.Reconnect it) {
-      reconnect(it.to());
-    } else if (effect instanceof Effect.PeerSuspected it) {
-      LOG.info("{} suspects {} and asks others to confirm", it.by(), it.peer());
-      peer.record(
-          new MeshEvent.PeerSuspected(
-              it.peer(),
-              it.by(),
-              published.observation(it.peer()).flatMap(PeerObservation::silent)));
-    } else if (effect instanceof Effect.PeerFailed it) {
-      LOG.info("{} has failed, declared by {}", it.peer(), it.by());
-      peer.record(new MeshEvent.PeerFailed(it.peer(), it.by(), it.confirmedBy()));
-      environment.listener().onFailed(it.peer(), it.incarnation().life());
-    } else if (effect instanceof Effect.PeerAlive it) {
-      LOG.debug("{} is alive", it.peer());
-      peer.record(new MeshEvent.PeerAlive(it.peer()));
-    } else if (effect instanceof Effect.SuspicionRefuted it) {
-      LOG.info("{} suspected this peer, which refutes it", it.by());
-      peer.record(new MeshEvent.SuspicionRefuted(it.by()));
-    } else if (effect instanceof Effect.FailureRefuted it) {
-      LOG.warn("{} declared this peer failed: it was frozen or cut off", it.by());
-      peer.record(new MeshEvent.FailureRefuted(it.by()));
-    } else if (effect instanceof Effect.FalseAccusation it) {
-      LOG.debug("{} has refuted a suspicion of {}", it.accused(), it.by());
-      environment.recorder().record(it.by(), ReputationEvent.of(it), 1);
-    } else if (effect instanceof Effect.MessageRefused it) {
-      misbehaviour.report(it.from(), "heartbeat", it.why());
-    } else {
-      throw new IllegalStateException("no rule for " + effect);
+    switch (effect) {
+      case Effect.Send it -> send(it.to(), HeartbeatWire.of(it.message()));
+      case Effect.Probe it -> probes.send(it.to());
+      case Effect.Reconnect it -> reconnect(it.to());
+      case Effect.PeerSuspected it -> {
+        LOG.info("{} suspects {} and asks others to confirm", it.by(), it.peer());
+        peer.record(
+            new MeshEvent.PeerSuspected(
+                it.peer(),
+                it.by(),
+                published.observation(it.peer()).flatMap(PeerObservation::silent)));
+      }
+      case Effect.PeerFailed it -> {
+        LOG.info("{} has failed, declared by {}", it.peer(), it.by());
+        peer.record(new MeshEvent.PeerFailed(it.peer(), it.by(), it.confirmedBy()));
+        environment.listener().onFailed(it.peer(), it.incarnation().life());
+      }
+      case Effect.PeerAlive it -> {
+        LOG.debug("{} is alive", it.peer());
+        peer.record(new MeshEvent.PeerAlive(it.peer()));
+      }
+      case Effect.SuspicionRefuted it -> {
+        LOG.info("{} suspected this peer, which refutes it", it.by());
+        peer.record(new MeshEvent.SuspicionRefuted(it.by()));
+      }
+      case Effect.FailureRefuted it -> {
+        LOG.warn("{} declared this peer failed: it was frozen or cut off", it.by());
+        peer.record(new MeshEvent.FailureRefuted(it.by()));
+      }
+      case Effect.FalseAccusation it -> {
+        LOG.debug("{} has refuted a suspicion of {}", it.accused(), it.by());
+        environment.recorder().record(it.by(), ReputationEvent.of(it), 1);
+      }
+      case Effect.MessageRefused it -> misbehaviour.report(it.from(), "heartbeat", it.why());
     }
   }
 }

@@ -19,15 +19,11 @@ sealed interface HeartbeatWire extends HeartbeatActor.Command, WireMessage {
   record Confirmed(Heartbeat.Confirmation message) implements HeartbeatWire {}
 
   static HeartbeatWire of(Heartbeat message) {
-    if (message instanceof Heartbeat.Ping it) {
-      return new Pinged(it);
-    } else if (message instanceof Heartbeat.Pong it) {
-      return new Ponged(it);
-    } else if (message instanceof Heartbeat.AskConfirmation it) {
-      return new Asked(it);
-    } else if (message instanceof Heartbeat.Confirmation it) {
-      return new Confirmed(it);
-    }
-    throw new IllegalStateException("no wire form for " + message);
+    return switch (message) {
+      case Heartbeat.Ping it -> new Pinged(it);
+      case Heartbeat.Pong it -> new Ponged(it);
+      case Heartbeat.AskConfirmation it -> new Asked(it);
+      case Heartbeat.Confirmation it -> new Confirmed(it);
+    };
   }
 }

@@ -200,20 +200,17 @@ public final class OverlayActor extends AbstractBehavior<OverlayActor.Command> {
 
   private Behavior<Command> handle(Input input) {
     for (Effect effect : overlay.handle(input)) {
-      if (effect instanceof Effect.Send it) {
-        Candidate to = it.to();
-        ActorRef<FromPeer> there =
-            peer.refs()
-                .at(new Contact(to.peer(), to.incarnation(), to.address()), PeerActor.OVERLAY);
-        there.tell(wireForm(it.message()));
-      } else if (effect instanceof Effect.Connected it) {
-        LOG.debug("{} is a neighbour", it.neighbour());
-      } else if (effect instanceof Effect.Disconnected it) {
-        LOG.debug("{} is no longer a neighbour", it.neighbour());
-      } else if (effect instanceof Effect.MessageRefused it) {
-        misbehaviour.report(it.from(), "overlay", it.why());
-      } else {
-        throw new IllegalStateException("no rule for " + effect);
+      switch (effect) {
+        case Effect.Send it -> {
+          Candidate to = it.to();
+          ActorRef<FromPeer> there =
+              peer.refs()
+                  .at(new Contact(to.peer(), to.incarnation(), to.address()), PeerActor.OVERLAY);
+          there.tell(wireForm(it.message()));
+        }
+        case Effect.Connected it -> LOG.debug("{} is a neighbour", it.neighbour());
+        case Effect.Disconnected it -> LOG.debug("{} is no longer a neighbour", it.neighbour());
+        case Effect.MessageRefused it -> misbehaviour.report(it.from(), "overlay", it.why());
       }
     }
     if (!overlay.neighbours().equals(published)) {
@@ -224,15 +221,11 @@ public final class OverlayActor extends AbstractBehavior<OverlayActor.Command> {
   }
 
   static FromPeer wireForm(OverlayMessage message) {
-    if (message instanceof OverlayMessage.Link it) {
-      return new Linked(it);
-    } else if (message instanceof OverlayMessage.Rest it) {
-      return new Rested(it);
-    } else if (message instanceof OverlayMessage.Unlink it) {
-      return new Unlinked(it);
-    } else if (message instanceof OverlayMessage.Shuffle it) {
-      return new Exchanged(it);
-    }
-    throw new IllegalStateException("no wire form for " + message);
+    return switch (message) {
+      case OverlayMessage.Link it -> new Linked(it);
+      case OverlayMessage.Rest it -> new Rested(it);
+      case OverlayMessage.Unlink it -> new Unlinked(it);
+      case OverlayMessage.Shuffle it -> new Exchanged(it);
+    };
   }
 }

@@ -31,15 +31,12 @@ public final class WireSizes {
   }
 
   private static WireMessage wireForm(Object message) {
-    if (message instanceof Heartbeat it) {
-      return HeartbeatWire.of(it);
-    } else if (message instanceof GossipMessage it) {
-      return GossipWire.of(it);
-    } else if (message instanceof AggregationMessage it) {
-      return GossipWire.of(it);
-    } else if (message instanceof OverlayMessage it) {
-      return OverlayActor.wireForm(it);
-    }
-    throw new IllegalArgumentException("no wire form for " + message);
+    return switch (message) {
+      case Heartbeat it -> HeartbeatWire.of(it);
+      case GossipMessage it -> GossipWire.of(it);
+      case AggregationMessage it -> GossipWire.of(it);
+      case OverlayMessage it -> OverlayActor.wireForm(it);
+      default -> throw new IllegalArgumentException("no wire form for " + message);
+    };
   }
 }

@@ -46,7 +46,7 @@ final class HostFinder {
     for (Member member : cluster.state().getMembers()) {
       String address = ClusterMembership.hostPort(member.address());
       Optional<PeerId> id = peer.refs().peerAt(address).filter(peer.state().registry()::contains);
-      if (member.status() != MemberStatus.up() || id.filter(peer::isStopping).isPresent()) {
+      if (!member.status().equals(MemberStatus.up()) || id.filter(peer::isStopping).isPresent()) {
         continue;
       }
       if (id.isPresent() && isInReach(id.get()) && !unreachable.contains(member)) {

@@ -61,30 +61,18 @@ public final class PeerState {
   }
 
   void apply(PeerUpdate update) {
-    if (update instanceof PeerUpdate.ReplicaChanged it) {
-      groups.put(it.status().group(), it.status());
-    } else if (update instanceof PeerUpdate.ReplicaRemoved it) {
-      groups.remove(it.group());
-    } else if (update instanceof PeerUpdate.ConditionChanged it) {
-      condition = new Condition(it.mode(), it.detail());
-    } else if (update instanceof PeerUpdate.DirectoryChanged it) {
-      directory = it.directory();
-    } else if (update instanceof PeerUpdate.HealthChanged it) {
-      healthReport = it.report();
-    } else if (update instanceof PeerUpdate.PeersStopping it) {
-      stopping = it.incarnations();
-    } else if (update instanceof PartitionJudged it) {
-      partition = it;
-    } else if (update instanceof PeerUpdate.FactsChanged it) {
-      facts = it.facts();
-    } else if (update instanceof PeerUpdate.NeighboursChanged it) {
-      neighbours = it.neighbours();
-    } else if (update instanceof PeerUpdate.DoubtsChanged it) {
-      doubtful = it.doubtful();
-    } else if (update instanceof ReputationsChanged it) {
-      reputations = it;
-    } else {
-      throw new IllegalStateException("no rule for " + update);
+    switch (update) {
+      case PeerUpdate.ReplicaChanged it -> groups.put(it.status().group(), it.status());
+      case PeerUpdate.ReplicaRemoved it -> groups.remove(it.group());
+      case PeerUpdate.ConditionChanged it -> condition = new Condition(it.mode(), it.detail());
+      case PeerUpdate.DirectoryChanged it -> directory = it.directory();
+      case PeerUpdate.HealthChanged it -> healthReport = it.report();
+      case PeerUpdate.PeersStopping it -> stopping = it.incarnations();
+      case PartitionJudged it -> partition = it;
+      case PeerUpdate.FactsChanged it -> facts = it.facts();
+      case PeerUpdate.NeighboursChanged it -> neighbours = it.neighbours();
+      case PeerUpdate.DoubtsChanged it -> doubtful = it.doubtful();
+      case ReputationsChanged it -> reputations = it;
     }
   }
 

@@ -93,16 +93,13 @@ sealed interface TaskFrame {
 
   /** Returns the approximate size of the binary form. */
   private int bytes() {
-    if (this instanceof Calls it) {
-      return bytes(it.calls(), LedgerCalls::bytesOf);
-    } else if (this instanceof Answers it) {
-      return bytes(it.answers(), TaskFrame::bytes);
-    } else if (this instanceof Report it) {
-      return bytes(it.report().results(), TaskFrame::bytes) + OTHER_BYTES;
-    } else if (this instanceof Work it) {
-      return bytes(it.orders().awards(), TaskFrame::bytes) + OTHER_BYTES;
-    }
-    return OTHER_BYTES;
+    return switch (this) {
+      case Calls it -> bytes(it.calls(), LedgerCalls::bytesOf);
+      case Answers it -> bytes(it.answers(), TaskFrame::bytes);
+      case Report it -> bytes(it.report().results(), TaskFrame::bytes) + OTHER_BYTES;
+      case Work it -> bytes(it.orders().awards(), TaskFrame::bytes) + OTHER_BYTES;
+      default -> OTHER_BYTES;
+    };
   }
 
   private static <T> int bytes(List<T> items, ToIntFunction<T> bytes) {
@@ -122,47 +119,34 @@ sealed interface TaskFrame {
   }
 
   private static int bytes(Answer answer) {
-    if (answer instanceof Answer.Claimed claimed) {
-      return bytes(claimed.tasks(), TaskFrame::bytes);
-    } else if (answer instanceof Answer.Listed listed) {
-      return bytes(listed.tasks(), Answer.TaskView::bytes);
-    } else if (answer instanceof Answer.Ready ready) {
-      return (ready.ready().size() + ready.held().size()) * OTHER_BYTES;
-    } else if (answer instanceof Answer.Groups groups) {
-      return groups.groups().size() * ITEM_BYTES;
-    } else if (answer instanceof Answer.History history) {
-      return history.entries().stream().mapToInt(History::bytesOf).sum();
-    } else if (answer instanceof Answer.Activity activity) {
-      return bytes(activity.kinds(), KindActivity::bytes);
-    } else if (answer instanceof Answer.Counted counted) {
-      return counted.kinds().size() * 2 * ITEM_BYTES;
-    } else if (answer instanceof Answer.Value value) {
-      return value.bytes().length();
-    } else if (answer instanceof Answer.Streamed streamed) {
-      return streamed.events().stream().mapToInt(StreamEvent::bytes).sum();
-    } else if (answer instanceof Answer.Teams teams) {
-      return teams.teams().size() * ITEM_BYTES;
-    } else if (answer instanceof Answer.CompatKinds compat) {
-      return compat.kinds().size() * ITEM_BYTES;
-    } else if (answer instanceof Answer.Retentions retentions) {
-      return retentions.kinds().size() * ITEM_BYTES;
-    } else if (answer instanceof Answer.Planned planned) {
-      return bytes(planned.plan().again(), String::length)
-          + bytes(planned.plan().cancels(), String::length);
-    } else if (answer instanceof Answer.Keys keys) {
-      return bytes(keys.keys(), it -> it.key().length() + it.head().orElse("").length());
-    } else if (answer instanceof Answer.Limits limits) {
-      return bytes(limits.limits(), it -> 3 * it.key().length());
-    } else if (answer instanceof Answer.Queue queue) {
-      return bytes(queue.tasks(), String::length);
-    } else if (answer instanceof Answer.Posted posted) {
-      return posted.found().task().bytes();
-    } else if (answer instanceof Answer.Rejected rejected) {
-      return Bytes.utf8(rejected.reason()).length();
-    } else if (answer instanceof Answer.FoundKey found) {
-      return found.key().state().length() + bytes(found.key().next(), String::length);
-    }
-    return answer instanceof Answer.Found found ? found.task().bytes() : 0;
+    return switch (answer) {
+      case Answer.Claimed claimed -> bytes(claimed.tasks(), TaskFrame::bytes);
+      case Answer.Listed listed -> bytes(listed.tasks(), Answer.TaskView::bytes);
+      case Answer.Ready ready -> (ready.ready().size() + ready.held().size()) * OTHER_BYTES;
+      case Answer.Groups groups -> groups.groups().size() * ITEM_BYTES;
+      case Answer.History history -> history.entries().stream().mapToInt(History::bytesOf).sum();
+      case Answer.Activity activity -> bytes(activity.kinds(), KindActivity::bytes);
+      case Answer.Counted counted -> counted.kinds().size() * 2 * ITEM_BYTES;
+      case Answer.Value value -> value.bytes().length();
+      case Answer.Streamed streamed ->
+          streamed.events().stream().mapToInt(StreamEvent::bytes).sum();
+      case Answer.Teams teams -> teams.teams().size() * ITEM_BYTES;
+      case Answer.CompatKinds compat -> compat.kinds().size() * ITEM_BYTES;
+      case Answer.Retentions retentions -> retentions.kinds().size() * ITEM_BYTES;
+      case Answer.Planned planned ->
+          bytes(planned.plan().again(), String::length)
+              + bytes(planned.plan().cancels(), String::length);
+      case Answer.Keys keys ->
+          bytes(keys.keys(), it -> it.key().length() + it.head().orElse("").length());
+      case Answer.Limits limits -> bytes(limits.limits(), it -> 3 * it.key().length());
+      case Answer.Queue queue -> bytes(queue.tasks(), String::length);
+      case Answer.Posted posted -> posted.found().task().bytes();
+      case Answer.Rejected rejected -> Bytes.utf8(rejected.reason()).length();
+      case Answer.FoundKey found ->
+          found.key().state().length() + bytes(found.key().next(), String::length);
+      case Answer.Found found -> found.task().bytes();
+      default -> 0;
+    };
   }
 
   /** Splits a list into parts of about {@link #PART_BYTES} bytes. An empty list is one part. */
@@ -186,20 +170,14 @@ sealed interface TaskFrame {
   /** Writes the number of the ledger, and then the frame in the form of a feature level. */
   default Bytes toBytes(int ledger, int level) {
     BinaryWriter out = new BinaryWriter(bytes()).u8(ledger);
-    if (this instanceof Calls it) {
-      out.u8(CALLS).list(it.calls(), TaskCodec::write);
-    } else if (this instanceof Report it) {
-      TaskCodec.write(it.report(), out.u8(REPORT));
-    } else if (this instanceof Answers it) {
-      out.u8(ANSWERS).list(it.answers(), (answer, to) -> TaskCodec.write(answer, level, to));
-    } else if (this instanceof Work it) {
-      TaskCodec.write(it.orders(), out.u8(WORK).i64(it.term()));
-    } else if (this instanceof NotLeading it) {
-      out.u8(NOT_LEADING).text(it.leader().map(PeerId::value).orElse(""));
-    } else if (this instanceof Leading it) {
-      out.u8(LEADING).i64(it.term()).flag(it.restarted());
-    } else {
-      throw new IllegalStateException("no form for " + this);
+    switch (this) {
+      case Calls it -> out.u8(CALLS).list(it.calls(), TaskCodec::write);
+      case Report it -> TaskCodec.write(it.report(), out.u8(REPORT));
+      case Answers it ->
+          out.u8(ANSWERS).list(it.answers(), (answer, to) -> TaskCodec.write(answer, level, to));
+      case Work it -> TaskCodec.write(it.orders(), out.u8(WORK).i64(it.term()));
+      case NotLeading it -> out.u8(NOT_LEADING).text(it.leader().map(PeerId::value).orElse(""));
+      case Leading it -> out.u8(LEADING).i64(it.term()).flag(it.restarted());
     }
     return out.done();
   }

@@ -80,16 +80,16 @@ final class TaskRouter {
           new Leader(message.sender(), it.term()),
           (known, next) -> next.term() < known.term() ? known : next);
     }
-    if (frame instanceof TaskFrame.Answers) {
-      tellCalls(message);
-    } else if (frame instanceof TaskFrame.Work) {
-      tellWorker(message);
-    } else if (frame instanceof TaskFrame.Leading || frame instanceof TaskFrame.NotLeading) {
-      tellCalls(message);
-      tellWorker(message);
-    } else {
-      Optional.ofNullable(auctions.get(message.ledger()))
-          .ifPresentOrElse(auction -> auction.tell(message), () -> refuse(message));
+    switch (frame) {
+      case TaskFrame.Answers _ -> tellCalls(message);
+      case TaskFrame.Work _ -> tellWorker(message);
+      case TaskFrame.Leading _, TaskFrame.NotLeading _ -> {
+        tellCalls(message);
+        tellWorker(message);
+      }
+      default ->
+          Optional.ofNullable(auctions.get(message.ledger()))
+              .ifPresentOrElse(auction -> auction.tell(message), () -> refuse(message));
     }
   }
 

@@ -132,7 +132,7 @@ class GroupRouterTest {
     var answer = new LocalCall(LocalCall.Kind.PROPOSE, 0, Bytes.utf8("x"));
     router(USUAL).tell(answer);
     a.expectMessageClass(GroupCall.Propose.class);
-    var unused = OpenCalls.get(kit.system()).open(answer, Duration.ZERO); // fires the time-out
+    var _ = OpenCalls.get(kit.system()).open(answer, Duration.ZERO); // fires the time-out
     assertEquals(Reason.OUTCOME_UNKNOWN, reasonOf(answer));
   }
 

@@ -212,7 +212,7 @@ class DiscoveryActorTest {
     say("mine", VERSION, announcement(Optional.of(BOTH)));
     Cluster cluster = Cluster.get(kit.system());
     cluster.manager().tell(Join.create(cluster.selfMember().address()));
-    await().until(() -> cluster.selfMember().status() == MemberStatus.up());
+    await().until(() -> cluster.selfMember().status().equals(MemberStatus.up()));
     assertFalse(reports.stream().anyMatch(Report.SystemObsolete.class::isInstance));
     cluster.manager().tell(new Down(cluster.selfMember().address()));
     assertEquals(
@@ -223,7 +223,7 @@ class DiscoveryActorTest {
   void doesNotReportAnApplicationThatLeavesItsCluster() {
     Cluster cluster = Cluster.get(kit.system());
     cluster.manager().tell(Join.create(cluster.selfMember().address()));
-    await().until(() -> cluster.selfMember().status() == MemberStatus.up());
+    await().until(() -> cluster.selfMember().status().equals(MemberStatus.up()));
     kit.system().terminate();
     await().until(() -> kit.system().whenTerminated().isCompleted());
     assertFalse(reports.stream().anyMatch(Report.SystemObsolete.class::isInstance));

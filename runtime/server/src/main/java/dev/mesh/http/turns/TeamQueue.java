@@ -76,7 +76,7 @@ public final class TeamQueue {
 
   private static CompletionStage<Void> after(long nanos, ScheduledExecutorService loop) {
     CompletableFuture<Void> due = new CompletableFuture<>();
-    var unused = loop.schedule(() -> due.complete(null), nanos, NANOSECONDS);
+    var _ = loop.schedule(() -> due.complete(null), nanos, NANOSECONDS);
     return due;
   }
 

@@ -112,7 +112,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
   }
 
   void close() {
-    var unused = channel.close();
+    var _ = channel.close();
   }
 
   /** Runs {@code action} on the event loop: now if this is the loop's thread. Any thread. */

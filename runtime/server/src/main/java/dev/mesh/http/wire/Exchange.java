@@ -307,7 +307,7 @@ public final class Exchange {
   private void sendContinue() {
     if (awaitsContinue) {
       awaitsContinue = false;
-      var unused =
+      var _ =
           connection.channel.writeAndFlush(
               new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
     }
@@ -401,7 +401,7 @@ public final class Exchange {
                   .formatted(streams.total())));
       return;
     }
-    var unused = ended.thenRun(() -> streams.release(1));
+    var _ = ended.thenRun(() -> streams.release(1));
     boolean isChunked = !head.protocolVersion().equals(HttpVersion.HTTP_1_0);
     if (!isChunked) {
       connection.closeWhenIdle(); // the end of the connection marks the end of the body
@@ -467,7 +467,7 @@ public final class Exchange {
     Duration linger = connection.service.limits().bodyTimeout();
     connection.closeAfter(linger);
     if (connection.isLast() && tls().isEmpty() && connection.channel instanceof DuplexChannel it) {
-      var unused = it.shutdownOutput();
+      var _ = it.shutdownOutput();
     }
   }
 

@@ -89,7 +89,7 @@ public final class Listener {
     this.socket = bound.channel();
     this.address = (InetSocketAddress) socket.localAddress();
     loops.terminationFuture().addListener(it -> ended.complete(null));
-    var unused = loops.scheduleWithFixedDelay(this::checkDeadlines, 1, 1, TimeUnit.SECONDS);
+    var _ = loops.scheduleWithFixedDelay(this::checkDeadlines, 1, 1, TimeUnit.SECONDS);
   }
 
   private ServerBootstrap bootstrap() {
@@ -162,7 +162,7 @@ public final class Listener {
             LOG.warn("Cannot tell whether this peer is cut off", e);
           }
         };
-    var unused = loops.scheduleWithFixedDelay(check, 1, 1, TimeUnit.SECONDS);
+    var _ = loops.scheduleWithFixedDelay(check, 1, 1, TimeUnit.SECONDS);
   }
 
   public InetSocketAddress address() {
@@ -203,10 +203,10 @@ public final class Listener {
   }
 
   private void after(Duration delay, Runnable action) {
-    var unused = loops.schedule(action, delay.toMillis(), TimeUnit.MILLISECONDS);
+    var _ = loops.schedule(action, delay.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   private void shutDown() {
-    var unused = loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+    var _ = loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
   }
 }

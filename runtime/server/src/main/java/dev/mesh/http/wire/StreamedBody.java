@@ -93,7 +93,7 @@ final class StreamedBody implements Outlet {
   void sendHead() {
     unsentHead.ifPresent(head -> {
       unsentHead = Optional.empty();
-      var unused = connection.channel.writeAndFlush(head);
+      var _ = connection.channel.writeAndFlush(head);
       connection.after(KEEP_ALIVE, this::tick);
       flush();
     });

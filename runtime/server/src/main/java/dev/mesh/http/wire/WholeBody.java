@@ -67,7 +67,7 @@ final class WholeBody implements Exchange.BodyReader {
     }
     if (waitsForMemory) {
       exchange.pauseBody();
-      var unused =
+      var _ =
           exchange
               .eventLoop()
               .schedule(() -> readUpTo(wanted), RETRY_MILLIS, TimeUnit.MILLISECONDS);

@@ -54,7 +54,7 @@ public final class ConnectionFuzzer {
             exchange -> false,
             LIMITS);
     EmbeddedChannel channel = new EmbeddedChannel();
-    var unused = new Connection(channel, service, Optional.empty());
+    var _ = new Connection(channel, service, Optional.empty());
     while (data.remainingBytes() > 0 && channel.isActive()) {
       byte[] read =
           data.consumeInt(0, 3) == 0

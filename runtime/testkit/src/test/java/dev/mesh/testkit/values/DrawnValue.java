@@ -252,7 +252,7 @@ final class DrawnValue {
   private Host host() {
     Host host = new Host();
     host.name = text();
-    var unused = random.nextBoolean() ? host.toString() : host.hashCode();
+    Object _ = random.nextBoolean() ? host.toString() : host.hashCode();
     return host;
   }
 
@@ -278,19 +278,25 @@ final class DrawnValue {
   /** Returns a text with the classes of a value. It shares no code with the library. */
   static String describe(Object value, boolean withOrder) {
     Stream<String> parts;
-    if (value instanceof Map<?, ?> map) {
-      parts =
-          map.entrySet().stream()
-              .map(it ->
-                  describe(it.getKey(), withOrder) + "=" + describe(it.getValue(), withOrder));
-    } else if (value instanceof Collection<?> all) {
-      parts = all.stream().map(it -> describe(it, withOrder));
-    } else if (value instanceof Optional<?> it) {
-      return "Optional(" + describe(it.orElse(null), withOrder) + ")";
-    } else if (value instanceof Box<?> it) {
-      return "Box(" + describe(it.content(), withOrder) + ", " + it.count() + ")";
-    } else {
-      return value == null ? "null" : value.getClass().getSimpleName() + ":" + value;
+    switch (value) {
+      case Map<?, ?> map ->
+          parts =
+              map.entrySet().stream()
+                  .map(it ->
+                      describe(it.getKey(), withOrder) + "=" + describe(it.getValue(), withOrder));
+      case Collection<?> all -> parts = all.stream().map(it -> describe(it, withOrder));
+      case Optional<?> it -> {
+        return "Optional(" + describe(it.orElse(null), withOrder) + ")";
+      }
+      case Box<?> it -> {
+        return "Box(" + describe(it.content(), withOrder) + ", " + it.count() + ")";
+      }
+      case null -> {
+        return "null";
+      }
+      default -> {
+        return value.getClass().getSimpleName() + ":" + value;
+      }
     }
     String kind = value instanceof List ? "List" : value instanceof Map ? "Map" : "Set";
     if (value instanceof SortedSet

@@ -277,13 +277,18 @@ final class Interpreter {
 
   private Step<?> step(Op op) {
     String name = op.callName();
-    if (op.flag() == Flag.RENAMED) {
-      return Step.of(name, Renamed.class, () -> new Renamed(work(op), 1));
-    } else if (op.flag() == Flag.BYTES) {
-      return Step.of(name, byte[].class, () -> KitFixture.bytes(work(op)));
-    } else if (op.flag() == Flag.RESUMABLE) {
-      return Step.resumable(
-          name, String.class, it -> outcomeOf(op, world.resume(op, steps::emit, it)));
+    switch (op.flag()) {
+      case Flag.RENAMED -> {
+        return Step.of(name, Renamed.class, () -> new Renamed(work(op), 1));
+      }
+      case Flag.BYTES -> {
+        return Step.of(name, byte[].class, () -> KitFixture.bytes(work(op)));
+      }
+      case Flag.RESUMABLE -> {
+        return Step.resumable(
+            name, String.class, it -> outcomeOf(op, world.resume(op, steps::emit, it)));
+      }
+      default -> {}
     }
     Step<Value> step = Step.of(name, Value.class, () -> new Value(work(op), 1));
     if (!op.other().isEmpty()) {
@@ -325,35 +330,30 @@ final class Interpreter {
   }
 
   private static String paddedTextOf(Object result) {
-    if (result instanceof Vote.Result it) {
-      return it.status().name().toLowerCase(Locale.ROOT);
-    } else if (result instanceof Request.Taken<?, ?> it) {
-      return (String) it.value();
-    } else if (result instanceof byte[] it) {
-      return KitFixture.text(it);
-    } else if (result instanceof Value it) {
-      return "" + it.text();
-    }
-    return result instanceof Renamed it ? "" + it.label() : result == null ? OVER : (String) result;
+    return switch (result) {
+      case Vote.Result it -> it.status().name().toLowerCase(Locale.ROOT);
+      case Request.Taken<?, ?> it -> (String) it.value();
+      case byte[] it -> KitFixture.text(it);
+      case Value it -> "" + it.text();
+      case Renamed it -> "" + it.label();
+      case null -> OVER;
+      default -> (String) result;
+    };
   }
 
   /** Returns the text of a failure that a program may catch; empty for any other exception. */
   static Optional<String> textOfFailure(Throwable failure) {
-    if (failure instanceof Declined it) {
-      return Optional.of("declined " + it.code);
-    } else if (failure instanceof PermanentFailure
-        && failure.getMessage().matches("declined .*|" + GIVES_UP)) {
-      return Optional.of(failure.getMessage());
-    } else if (failure instanceof OutcomeUnknown) {
-      return Optional.of(UNKNOWN + Op.drawnIdOf(failure.getMessage().split("'", 3)[1]));
-    } else if (failure instanceof TasksException.Superseded it) {
-      return Optional.of("superseded " + it.supersededBy());
-    } else if (failure instanceof StepStopped) {
-      return Optional.of("stopped");
-    } else if (failure instanceof Cancelled) {
-      return Optional.of(CANCELLED);
-    }
-    return Optional.of(NOT_COMPLETED).filter(any -> failure instanceof TasksException);
+    return switch (failure) {
+      case Declined it -> Optional.of("declined " + it.code);
+      case PermanentFailure _ when failure.getMessage().matches("declined .*|" + GIVES_UP) ->
+          Optional.of(failure.getMessage());
+      case OutcomeUnknown _ ->
+          Optional.of(UNKNOWN + Op.drawnIdOf(failure.getMessage().split("'", 3)[1]));
+      case TasksException.Superseded it -> Optional.of("superseded " + it.supersededBy());
+      case StepStopped _ -> Optional.of("stopped");
+      case Cancelled _ -> Optional.of(CANCELLED);
+      default -> Optional.of(NOT_COMPLETED).filter(any -> failure instanceof TasksException);
+    };
   }
 
   private String call(String id, Op op, List<Op> awaited, Callable<String> call) throws Exception {

@@ -91,7 +91,9 @@ class ParallelWorkTest extends KitFixture {
     deploy(steps -> {
       Pending<String> call = steps.start(failing("call", 3).retries(99).backoff(HOUR, HOUR));
       boolean isInTime =
-          steps.first("race", List.of(call, steps.timer("late", Duration.ofMinutes(90)))) == call;
+          steps
+              .first("race", List.of(call, steps.timer("late", Duration.ofMinutes(90))))
+              .equals(call);
       steps.sleep(DAY);
       return isInTime;
     });

@@ -313,7 +313,7 @@ class RepairSimulationTest {
       TaskView last =
           found(TaskSearch.all().idPrefix(ORDER + ":notify"))
               .max(
-                  Comparator.comparing((TaskView it) -> it.id().length())
+                  Comparator.comparingInt((TaskView it) -> it.id().length())
                       .thenComparing(TaskView::id))
               .orElseThrow();
       return kit.view(last.id()).output().steps().stream()

@@ -160,7 +160,7 @@ public final class RunEnd {
 
   /** Works like {@link #refuse}, in a way that the handler does not catch. */
   public Error refuseAndLeave(String why) {
-    PermanentFailure unused = refuse(why);
+    var _ = refuse(why);
     return left();
   }
 

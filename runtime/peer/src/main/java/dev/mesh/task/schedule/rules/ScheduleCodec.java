@@ -64,25 +64,18 @@ public final class ScheduleCodec {
   }
 
   private static void write(Event event, BinaryWriter out) {
-    if (event instanceof Event.Defined it) {
-      writeDefinition(it.definition(), out.u8(DEFINED).text(it.name()));
-      writeCursor(it.cursor(), out);
-    } else if (event instanceof Event.Removed it) {
-      out.u8(REMOVED).text(it.name());
-    } else if (event instanceof Event.Paused it) {
-      out.u8(PAUSED).text(it.name()).flag(it.paused());
-    } else if (event instanceof Event.Moved it) {
-      writeCursor(it.cursor(), out.u8(MOVED).text(it.name()));
-    } else if (event instanceof Event.Begun it) {
-      writeRun(it.run(), out.u8(BEGUN).text(it.name()));
-    } else if (event instanceof Event.Ended it) {
-      writeRun(it.run(), out.u8(ENDED).text(it.name()));
-    } else if (event instanceof Event.Adopted it) {
-      writeEntry(it.entry(), out.u8(ADOPTED));
-    } else if (event instanceof Event.TookOver) {
-      out.u8(TOOK_OVER);
-    } else {
-      throw new IllegalStateException("no form for " + event);
+    switch (event) {
+      case Event.Defined it -> {
+        writeDefinition(it.definition(), out.u8(DEFINED).text(it.name()));
+        writeCursor(it.cursor(), out);
+      }
+      case Event.Removed it -> out.u8(REMOVED).text(it.name());
+      case Event.Paused it -> out.u8(PAUSED).text(it.name()).flag(it.paused());
+      case Event.Moved it -> writeCursor(it.cursor(), out.u8(MOVED).text(it.name()));
+      case Event.Begun it -> writeRun(it.run(), out.u8(BEGUN).text(it.name()));
+      case Event.Ended it -> writeRun(it.run(), out.u8(ENDED).text(it.name()));
+      case Event.Adopted it -> writeEntry(it.entry(), out.u8(ADOPTED));
+      case Event.TookOver _ -> out.u8(TOOK_OVER);
     }
   }
 

@@ -32,29 +32,30 @@ final class Answers {
 
   private static Answer accept(Call call, ScheduleTable table, Reading clock) {
     long now = clock.now();
-    if (call instanceof Call.Put it) {
-      return new Answer(
-          Changes.put(table, it.name(), it.definition(), clock),
-          () -> found(table, it.name(), now));
-    } else if (call instanceof Call.PutPaused it) {
-      return new Answer(
-          Changes.putPaused(table, it.name(), it.definition(), clock),
-          () -> found(table, it.name(), now));
-    } else if (call instanceof Call.Remove it) {
-      Reply before = found(table, it.name(), now);
-      return new Answer(Changes.remove(table, it.name()), () -> before);
-    } else if (call instanceof Call.Pause it) {
-      return new Answer(
-          Changes.pause(table, it.name(), it.paused(), now), () -> found(table, it.name(), now));
-    } else if (call instanceof Call.RunNow it) {
-      return new Answer(
-          Changes.runNow(table, it.name(), it.run()), () -> found(table, it.name(), now));
-    } else if (call instanceof Call.Read it) {
-      return new Answer(List.of(), () -> found(table, it.name(), now));
-    } else if (call instanceof Call.ReadLate it) {
-      return new Answer(List.of(), () -> late(table, it.limit(), now));
-    }
-    return new Answer(List.of(), () -> page(table, (Call.ReadPage) call, now));
+    return switch (call) {
+      case Call.Put it ->
+          new Answer(
+              Changes.put(table, it.name(), it.definition(), clock),
+              () -> found(table, it.name(), now));
+      case Call.PutPaused it ->
+          new Answer(
+              Changes.putPaused(table, it.name(), it.definition(), clock),
+              () -> found(table, it.name(), now));
+      case Call.Remove it -> {
+        Reply before = found(table, it.name(), now);
+        yield new Answer(Changes.remove(table, it.name()), () -> before);
+      }
+      case Call.Pause it ->
+          new Answer(
+              Changes.pause(table, it.name(), it.paused(), now),
+              () -> found(table, it.name(), now));
+      case Call.RunNow it ->
+          new Answer(
+              Changes.runNow(table, it.name(), it.run()), () -> found(table, it.name(), now));
+      case Call.Read it -> new Answer(List.of(), () -> found(table, it.name(), now));
+      case Call.ReadLate it -> new Answer(List.of(), () -> late(table, it.limit(), now));
+      case Call.ReadPage it -> new Answer(List.of(), () -> page(table, it, now));
+    };
   }
 
   private static Reply found(ScheduleTable table, String name, long now) {
