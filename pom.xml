@@ -62,7 +62,8 @@
     <spring-boot3.version>3.5.16</spring-boot3.version>
     <spring.version>6.2.19</spring.version> <!-- as in Spring Boot 3 -->
     <spring-boot4.version>4.2.1</spring-boot4.version>
-    <langchain4j.version>1.26.0</langchain4j.version>
+    <!-- Released programs pair the adapter with a provider of 1.24, and the adapter lacks the builder methods that 1.26 adds. -->
+    <langchain4j.version>1.24.0</langchain4j.version>
     <jazzer.version>0.30.0</jazzer.version>
     <apiguardian.version>1.1.2</apiguardian.version>
     <jspecify.version>1.0.1</jspecify.version>

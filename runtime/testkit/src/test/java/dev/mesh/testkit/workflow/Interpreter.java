@@ -288,7 +288,7 @@ final class Interpreter {
         return Step.resumable(
             name, String.class, it -> outcomeOf(op, world.resume(op, steps::emit, it)));
       }
-      default -> {}
+      case null, default -> {}
     }
     Step<Value> step = Step.of(name, Value.class, () -> new Value(work(op), 1));
     if (!op.other().isEmpty()) {
