@@ -1,5 +1,6 @@
 package dev.mesh;
 
+import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
@@ -40,6 +41,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.pattern.Patterns;
 
@@ -266,6 +269,25 @@ class LayersTest {
           .orShould()
           .dependOnClassesThat()
           .belongToAnyOf(AskPattern.class, Patterns.class);
+
+  /**
+   * On two processors, the JDK's common pool has one thread. An application that blocks it must not
+   * hold up the mesh in the same JVM.
+   */
+  @ArchTest
+  static final ArchRule librariesLeaveTheCommonPoolAlone =
+      noClasses()
+          .that()
+          .resideOutsideOfPackages("dev.mesh.cli..", "dev.mesh.testkit..")
+          .should()
+          .callMethodWhere(describe("the common pool runs the step", LayersTest::usesCommonPool));
+
+  private static boolean usesCommonPool(JavaMethodCall call) {
+    return call.getTargetOwner().isAssignableTo(CompletionStage.class)
+        && call.getName().matches(".*Async|delayedExecutor")
+        && call.getTarget().getRawParameterTypes().stream()
+            .noneMatch(it -> it.isEquivalentTo(Executor.class));
+  }
 
   private static SliceAssignment eachPackage() {
     return new SliceAssignment() {

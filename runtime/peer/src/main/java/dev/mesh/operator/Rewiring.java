@@ -45,7 +45,8 @@ record Rewiring(ActorSystem<?> system, GroupOperations groups) {
               }
               return changes;
             },
-            CompletableFuture.delayedExecutor(ANSWER_MILLIS, TimeUnit.MILLISECONDS));
+            CompletableFuture.delayedExecutor(
+                ANSWER_MILLIS, TimeUnit.MILLISECONDS, Thread::startVirtualThread));
   }
 
   private CompletionStage<List<String>> moveLeaders(

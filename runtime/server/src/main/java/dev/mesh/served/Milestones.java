@@ -76,7 +76,8 @@ final class Milestones {
     ObjectNode json = newRecord();
     RECORDED.forEach((topic, keys) ->
         keys.forEach(key -> json.withObjectProperty(topic).putPOJO(key, config.getAnyRef(key))));
-    recordSettings(ready, json, START_TRIES).thenRunAsync(() -> hooks.afterStart().run(json));
+    recordSettings(ready, json, START_TRIES)
+        .thenRunAsync(() -> hooks.afterStart().run(json), Thread::startVirtualThread);
   }
 
   private static CompletionStage<Void> recordSettings(Mesh peer, ObjectNode json, int triesLeft) {
@@ -139,7 +140,7 @@ final class Milestones {
                         "'%s' is not stored, because the shared memory is more than half full"
                             .formatted(key)))
                 : memory.put(key, JsonFields.compact(json), JOB_TTL).thenApply(version -> json))
-        .thenComposeAsync(hook::run)
+        .thenComposeAsync(hook::run, Thread::startVirtualThread)
         .whenComplete((done, failure) -> jobCalls.release())
         .thenApply(failure -> failure.map(why -> json.put("warning", why)).orElse(json));
   }

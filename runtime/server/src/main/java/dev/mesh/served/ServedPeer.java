@@ -111,7 +111,7 @@ public class ServedPeer implements AgentHost {
   public void serve(Mesh started) {
     self = started.self();
     mesh = started;
-    started.ready().thenAcceptAsync(milestones::onReady);
+    started.ready().thenAcceptAsync(milestones::onReady, Thread::startVirtualThread);
   }
 
   /** Reports the peer as starting, with this reason, until the next {@link #serve}. */

@@ -78,7 +78,7 @@ public final class ServerInApplication implements EmbeddedServer {
         "mesh-http",
         () ->
             stop.finished()
-                .thenComposeAsync(done -> stop(server, true))
+                .thenComposeAsync(done -> stop(server, true), Thread::startVirtualThread)
                 .thenApply(done -> Done.getInstance()));
     // A system can end without the coordinated shutdown, and its successor needs the port.
     Runnable close =
@@ -99,24 +99,28 @@ public final class ServerInApplication implements EmbeddedServer {
   private static void serve(Mesh mesh, GracefulStop stop, PeerServer server) {
     server.peer().serve(mesh);
     mesh.left()
-        .thenRunAsync(() -> {
-          if (stop.hasBegun()) {
-            return;
-          }
-          LOG.warn(
-              "The peer {} has left the mesh, and closes its HTTP port; the application should"
-                  + " now terminate this actor system",
-              mesh.self());
-          stop(server, true);
-        });
+        .thenRunAsync(
+            () -> {
+              if (stop.hasBegun()) {
+                return;
+              }
+              LOG.warn(
+                  "The peer {} has left the mesh, and closes its HTTP port; the application should"
+                      + " now terminate this actor system",
+                  mesh.self());
+              stop(server, true);
+            },
+            Thread::startVirtualThread);
     mesh.failed()
-        .thenAcceptAsync(cause -> {
-          LOG.error(
-              "The peer {} has failed, and closes its HTTP port; restart the application: {}",
-              mesh.self(),
-              Failures.describe(cause));
-          stop(server, false);
-        });
+        .thenAcceptAsync(
+            cause -> {
+              LOG.error(
+                  "The peer {} has failed, and closes its HTTP port; restart the application: {}",
+                  mesh.self(),
+                  Failures.describe(cause));
+              stop(server, false);
+            },
+            Thread::startVirtualThread);
   }
 
   private static CompletionStage<Void> stop(PeerServer server, boolean isOrderly) {

@@ -150,7 +150,7 @@ final class EmbeddedPeer extends MeshLifecycle {
         .whenComplete((next, failure) -> {
           if (failure != null && isRunning() && attempts > 1) {
             LOG.warn("Storing the schedule {} again: {}", schedule.name(), failure.toString());
-            CompletableFuture.delayedExecutor(3, TimeUnit.SECONDS)
+            CompletableFuture.delayedExecutor(3, TimeUnit.SECONDS, Thread::startVirtualThread)
                 .execute(() -> put(schedule, attempts - 1));
           } else if (failure != null) {
             onBroken("the schedule %s cannot be stored".formatted(schedule.name()));

@@ -38,7 +38,8 @@ final class CallOrder {
     CompletableFuture<Boolean> answered = new CompletableFuture<>();
     return Optional.ofNullable(latest.put(subject, answered))
         .orElseGet(() -> CompletableFuture.completedFuture(true))
-        .thenComposeAsync(mayFollow -> mayFollow ? send.get() : heldBack(subject))
+        .thenComposeAsync(
+            mayFollow -> mayFollow ? send.get() : heldBack(subject), Thread::startVirtualThread)
         .whenComplete((done, failure) -> {
           latest.remove(subject, answered);
           room.release();

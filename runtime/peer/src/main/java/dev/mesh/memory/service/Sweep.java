@@ -83,10 +83,12 @@ record Sweep(ReplicatedLog log, Locks sessions, GroupId group, long appliedIndex
         found.isEmpty() ? Optional.empty() : Optional.of(found.get(found.size() - 1));
     MemoryQuery page = new MemoryQuery.Stamped(fromMillis, last, MemorySettings.MAX_EXPIRED);
     return log.query(group, appliedIndex, page.encode())
-        .thenComposeAsync(answer ->
-            found.addAll(StampedEntry.decodeAll(answer)) && found.size() < MAX_FOUND
-                ? findStamped(fromMillis, found)
-                : CompletableFuture.completedStage(found));
+        .thenComposeAsync(
+            answer ->
+                found.addAll(StampedEntry.decodeAll(answer)) && found.size() < MAX_FOUND
+                    ? findStamped(fromMillis, found)
+                    : CompletableFuture.completedStage(found),
+            Thread::startVirtualThread);
   }
 
   /** Removes entries that {@link FutureEntries} has timed, page by page. */

@@ -27,7 +27,7 @@ public record PeerDoor(
     Tasks tasks, Interceptors interceptors, Runnable closing, BooleanSupplier hasEnded)
     implements Door {
   private static final Executor AFTER_A_PAUSE =
-      CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS);
+      CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS, Thread::startVirtualThread);
 
   @Override
   public void handle(KindHandler<?, ?> handler) {

@@ -161,7 +161,9 @@ public final class Tokens {
       hasLastReadBegun = false;
       Executor later =
           CompletableFuture.delayedExecutor(
-              begunNanos + READ_INTERVAL_NANOS - System.nanoTime(), TimeUnit.NANOSECONDS);
+              begunNanos + READ_INTERVAL_NANOS - System.nanoTime(),
+              TimeUnit.NANOSECONDS,
+              Thread::startVirtualThread);
       lastRead = lastRead.handle((copy, failure) -> null).thenComposeAsync(done -> read(), later);
     }
     return lastRead;

@@ -31,19 +31,24 @@ final class MeshTools {
     return CompletableFuture.completedStage(call.mesh)
         .thenComposeAsync(
             ServedPeer::measure,
-            CompletableFuture.delayedExecutor(interval.toMillis(), TimeUnit.MILLISECONDS))
-        .thenApplyAsync(measured -> {
-          Map<Metric, Double> values = new TreeMap<>(measured.values());
-          values.keySet().retainAll(wanted);
-          ObjectNode json =
-              JsonResponses.object()
-                  .put("peer", call.mesh.health().peer())
-                  .put("interval", interval.toString());
-          json.putArray("events")
-              .addAll(
-                  call.mesh.events().after(since).events().stream().map(EventJson::write).toList());
-          return json.set("metrics", Metric.json(values));
-        });
+            CompletableFuture.delayedExecutor(
+                interval.toMillis(), TimeUnit.MILLISECONDS, Thread::startVirtualThread))
+        .thenApplyAsync(
+            measured -> {
+              Map<Metric, Double> values = new TreeMap<>(measured.values());
+              values.keySet().retainAll(wanted);
+              ObjectNode json =
+                  JsonResponses.object()
+                      .put("peer", call.mesh.health().peer())
+                      .put("interval", interval.toString());
+              json.putArray("events")
+                  .addAll(
+                      call.mesh.events().after(since).events().stream()
+                          .map(EventJson::write)
+                          .toList());
+              return json.set("metrics", Metric.json(values));
+            },
+            Thread::startVirtualThread);
   }
 
   /**

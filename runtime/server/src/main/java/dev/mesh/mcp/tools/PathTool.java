@@ -33,10 +33,14 @@ final class PathTool {
     List<Reservation> wanted = wanted(call);
     return call.session()
         .thenCompose(member -> call.swarm().updateReservations(it -> it.reserve(wanted)))
-        .thenApplyAsync(now -> {
-          List<Reservation> clashes = now.clashes(wanted);
-          return own(agent, now).put("granted", clashes.isEmpty()).set("clashes", write(clashes));
-        });
+        .thenApplyAsync(
+            now -> {
+              List<Reservation> clashes = now.clashes(wanted);
+              return own(agent, now)
+                  .put("granted", clashes.isEmpty())
+                  .set("clashes", write(clashes));
+            },
+            Thread::startVirtualThread);
   }
 
   private static List<Reservation> wanted(ToolCall call) {
