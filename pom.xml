@@ -36,6 +36,7 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
+    <!-- runtime/docs/internals/contributing.md says which libraries stay behind their latest release, and why. -->
     <scala.binary>2.13</scala.binary>
     <pekko.version>1.7.0</pekko.version>
     <pekko-http.version>1.4.2</pekko-http.version>
@@ -62,7 +63,6 @@
     <spring-boot3.version>3.5.16</spring-boot3.version>
     <spring.version>6.2.19</spring.version> <!-- as in Spring Boot 3 -->
     <spring-boot4.version>4.2.1</spring-boot4.version>
-    <!-- Released programs pair the adapter with a provider of 1.24, and the adapter lacks the builder methods that 1.26 adds. -->
     <langchain4j.version>1.24.0</langchain4j.version>
     <jazzer.version>0.30.0</jazzer.version>
     <apiguardian.version>1.1.2</apiguardian.version>

@@ -84,7 +84,9 @@ final class MySqlServer {
   }
 
   private Database database(String name) {
-    return new Database("jdbc:%s://127.0.0.1:%d/%s?user=root".formatted(scheme, port, name));
+    String tls =
+        scheme.equals("mariadb") ? "&sslMode=disable" : ""; // only MySQL makes a certificate
+    return new Database("jdbc:%s://127.0.0.1:%d/%s?user=root%s".formatted(scheme, port, name, tls));
   }
 
   synchronized void stop() {
