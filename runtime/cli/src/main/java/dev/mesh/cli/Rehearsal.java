@@ -50,8 +50,6 @@ final class Rehearsal {
     List<String> seeds = List.of("127.0.0.1:" + port, "127.0.0.1:" + otherPort);
     String url = startOtherPeer(otherPort, seeds).url();
     String up = "up --expect=2 --http=0 --port=" + port + " --seeds=" + String.join(",", seeds);
-    // One command must come before the second thread. If two threads link a lambda for one of
-    // picocli's Java 5 interfaces at once, JDK 17 crashes as it writes the archive (JDK-8274944).
     run("dev --help");
     new Thread(() -> Main.main(up.split(" ")), "mesh-up").start();
     run("submit --kind=echo --payload=text --wait=30s --mesh=" + url);
