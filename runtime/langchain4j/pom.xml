@@ -33,4 +33,16 @@
     <dependency><groupId>dev.mesh</groupId><artifactId>mesh-persistence</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <!-- The tests compare with plain LangChain4j. Its reprompt of a stream blocks a thread of the common pool, and needs a second one. -->
+          <argLine>-Xmx1g -XX:+UseParallelGC ${mesh.test.jit} ${mesh.jvm.opens} -Djava.util.concurrent.ForkJoinPool.common.parallelism=8</argLine>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
 </project>
