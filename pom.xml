@@ -46,7 +46,7 @@
     <jackson3.version>3.3.1</jackson3.version>
     <!-- The peer and its server also run on Netty 4.1, which Spring Boot 3 chooses. The tests of runtime/spring/example use that. -->
     <netty.version>4.2.22.Final</netty.version>
-    <!-- Pekko brings an older one, with which the tests could not read our classes. -->
+    <!-- Pekko brings an older ASM, which cannot read the class files of Java 25. -->
     <asm.version>9.11.1</asm.version>
     <rocksdb.version>11.14.0</rocksdb.version>
     <logback.version>1.6.10</logback.version>
@@ -393,7 +393,8 @@
               <compilerArgs combine.children="append">
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <!-- A long format reads better with a name, and List.of() is the usual early return. -->
+                <!-- InlineFormatString is off, because a long format reads better with a name.
+                     MixedMutabilityReturnType is off, because List.of() is the usual early return. -->
                 <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:InlineFormatString:OFF -Xep:MixedMutabilityReturnType:OFF</arg>
               </compilerArgs>
               <annotationProcessorPaths>
