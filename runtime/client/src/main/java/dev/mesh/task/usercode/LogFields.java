@@ -10,7 +10,7 @@ public final class LogFields {
   public static final String KIND = "mesh.kind";
   public static final String STEP = "mesh.step";
 
-  private static final boolean HAS_MDC = hasMdc();
+  private static final boolean HAS_MDC = startMdc();
 
   /** Gives a thread its earlier fields back. */
   public interface Scope {
@@ -23,10 +23,14 @@ public final class LogFields {
     this.fields = fields;
   }
 
-  private static boolean hasMdc() {
+  /**
+   * Starts SLF4J on one thread, while further runs wait for this class. A thread that used the MDC
+   * during that start could replace it with a stand-in, which the logs never read.
+   */
+  private static boolean startMdc() {
     try {
       Class.forName("org.slf4j.MDC", false, LogFields.class.getClassLoader());
-      return true;
+      return MDC.getMDCAdapter() != null;
     } catch (ClassNotFoundException e) {
       return false;
     }
