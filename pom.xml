@@ -86,7 +86,7 @@
     <!-- The test classes that run at once, for each processor. More than 1 pays where tests wait for timers. -->
     <mesh.test.threads>1</mesh.test.threads>
     <!-- Test classes run side by side. Those that change something global
-         have a @ResourceLock. -->
+         have a @ResourceLock, or are @Isolated if any other class may read it. -->
     <mesh.test.parameters>
       junit.jupiter.extensions.autodetection.enabled = true
       junit.jupiter.execution.timeout.default = ${mesh.test.timeout}

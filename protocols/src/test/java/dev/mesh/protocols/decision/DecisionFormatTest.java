@@ -16,8 +16,10 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Tests that the bytes of commands, answers and tables mean the same to every replica. */
+@Isolated("one test changes the default locale")
 class DecisionFormatTest {
   private static final PeerId ANN = new PeerId("ann");
   private static final ReplicaSet GROUP =
