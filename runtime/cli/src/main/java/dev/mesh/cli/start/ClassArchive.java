@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -32,6 +33,12 @@ public final class ClassArchive {
   private static final String REHEARSAL = "dev.mesh.cli.Rehearsal";
   private static final Duration TIMEOUT = Duration.ofMinutes(10);
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(2);
+
+  /**
+   * The exit code of a JVM that has crashed. With JDK 25, a thread that links a lambda after the
+   * archive is written crashes the writer (JDK-8384416). The check tells whether the file is whole.
+   */
+  private static final int CRASHED = 134;
 
   /** The writer takes about 600 MiB. The rest is for peers that are still growing. */
   private static final long NEEDED_MEMORY_BYTES = 1536L << 20;
@@ -157,10 +164,15 @@ public final class ClassArchive {
       FileTrees.delete(scratch); // a killed writer leaves it behind
       Files.createDirectory(scratch);
       Files.deleteIfExists(log);
-      run(prefix, scratch, List.of("-XX:ArchiveClassesAtExit=" + draft, REHEARSAL));
       run(
           prefix,
           scratch,
+          Set.of(0, CRASHED),
+          List.of("-XX:ArchiveClassesAtExit=" + draft, REHEARSAL));
+      run(
+          prefix,
+          scratch,
+          Set.of(0),
           List.of(
               "-Xshare:on",
               "-XX:+VerifySharedSpaces",
@@ -180,7 +192,7 @@ public final class ClassArchive {
     }
   }
 
-  private void run(List<String> prefix, Path scratch, List<String> arguments)
+  private void run(List<String> prefix, Path scratch, Set<Integer> codes, List<String> arguments)
       throws IOException, InterruptedException {
     List<String> command = new ArrayList<>(prefix);
     command.addAll(
@@ -197,7 +209,7 @@ public final class ClassArchive {
             System.getProperty("java.class.path")));
     command.addAll(arguments);
     try (TiedProcess jvm = new TiedProcess(command, scratch, log)) {
-      if (!jvm.succeedsWithin(TIMEOUT)) {
+      if (!jvm.endsWithin(TIMEOUT, codes)) {
         throw new IOException("the writer has failed; see " + log);
       }
     }

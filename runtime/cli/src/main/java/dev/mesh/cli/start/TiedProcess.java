@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -50,9 +51,9 @@ final class TiedProcess implements AutoCloseable {
     shell = builder.start();
   }
 
-  /** Returns whether the command has ended with the exit code 0 within {@code limit}. */
-  boolean succeedsWithin(Duration limit) throws InterruptedException {
-    return shell.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS) && shell.exitValue() == 0;
+  /** Returns whether the command has ended with one of the exit codes within {@code limit}. */
+  boolean endsWithin(Duration limit, Set<Integer> codes) throws InterruptedException {
+    return shell.waitFor(limit) && codes.contains(shell.exitValue());
   }
 
   /** Kills the command, and waits briefly for its end. */

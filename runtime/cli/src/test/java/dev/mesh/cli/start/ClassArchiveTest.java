@@ -13,6 +13,7 @@ import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ClassArchiveTest {
   private static final long GIB = 1L << 30;
   private static final String WRITES = "[[ -f draft.jsa ]] || printf 12345 >draft.jsa\n";
+  private static final String CRASHES = "{ ulimit -c 0; kill -ABRT $$; }";
 
   @TempDir Path folder;
   private final List<String> reports = new ArrayList<>();
@@ -48,6 +50,20 @@ class ClassArchiveTest {
     ClassArchive archive = archive(WRITES + "[[ $* != *-Xshare:on* ]]");
     assertTrue(assertThrows(IOException.class, archive::write).getMessage().contains("writer.log"));
     assertEquals(List.of("java", "writer.lock", "writer.log"), files());
+  }
+
+  @Test
+  void keepsACheckedArchiveWhoseWriterHasCrashedAtItsExit() throws Exception {
+    ClassArchive archive = archive(WRITES + "[[ $* == *-Xshare:on* ]] || " + CRASHES);
+    assertEquals(folder.resolve("all-1-5.jsa"), archive.write());
+  }
+
+  @Test
+  void keepsNoArchiveOfAFailedRehearsalOrOfACheckThatCrashes() throws Exception {
+    for (String ending : List.of("[[ $* == *-Xshare:on* ]]", CRASHES)) {
+      assertThrows(IOException.class, archive(WRITES + ending)::write, ending);
+      assertEquals(List.of("java", "writer.lock", "writer.log"), files());
+    }
   }
 
   @Test
@@ -79,7 +95,7 @@ class ClassArchiveTest {
     ProcessHandle command =
         ProcessHandle.of(Long.parseLong(Files.readString(log).split(" ", 2)[0])).orElseThrow();
     writer.close();
-    assertFalse(writer.succeedsWithin(Duration.ofMinutes(1)));
+    assertFalse(writer.endsWithin(Duration.ofMinutes(1), Set.of(0)));
     assertFalse(command.isAlive());
   }
 
