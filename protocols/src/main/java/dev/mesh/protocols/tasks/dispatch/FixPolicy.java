@@ -6,6 +6,7 @@ import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Result;
 import dev.mesh.protocols.tasks.spec.Attempts;
+import dev.mesh.protocols.tasks.table.DefectIndex;
 import dev.mesh.protocols.tasks.table.TaskRow;
 import java.util.List;
 import java.util.Optional;
@@ -38,7 +39,7 @@ final class FixPolicy {
                     || Retries.policyOf(task, unstored)
                         .filter(policy -> policy.retries() != Attempts.DEFAULT_RETRIES)
                         .isPresent()))
-        .filter(any -> !task.record().isCleanup());
+        .filter(any -> DefectIndex.canWait(task.record()));
   }
 
   /**

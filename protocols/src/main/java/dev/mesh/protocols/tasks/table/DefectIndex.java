@@ -35,7 +35,12 @@ public final class DefectIndex {
 
   /** Returns whether a task waits for a fix, also during a try. This needs the history. */
   public static boolean has(TaskRecord task) {
-    return task.isOpen() && Defects.since(task.history()).isPresent() && !task.isCleanup();
+    return task.isOpen() && Defects.since(task.history()).isPresent() && canWait(task);
+  }
+
+  /** Returns false for a clean-up that is not exact, which uses its retries in spite of a mark. */
+  public static boolean canWait(TaskRecord task) {
+    return !task.isCleanup() || task.history().isExact();
   }
 
   /** Returns whether a stored task is parked. This needs no history. */

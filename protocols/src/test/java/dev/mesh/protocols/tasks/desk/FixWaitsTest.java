@@ -12,6 +12,7 @@ import dev.mesh.protocols.tasks.desk.MailDesk.Run;
 import dev.mesh.protocols.tasks.history.StepCommand;
 import dev.mesh.protocols.tasks.ledger.Defect;
 import dev.mesh.protocols.tasks.messages.Answer;
+import dev.mesh.protocols.tasks.messages.Call;
 import dev.mesh.protocols.tasks.messages.ListCall;
 import dev.mesh.protocols.tasks.messages.WorkerReport.Outcome;
 import java.util.ArrayList;
@@ -145,6 +146,39 @@ class FixWaitsTest {
     desk.pass(290_000);
     assertTrue(task.claim().isEmpty());
     assertEquals(0, nextTry().award().failures());
+  }
+
+  /** Lets a cancel overtake the first report, and returns the clean-up after one failed run. */
+  private MailDesk failedCleanup(StepCommand firstMark) {
+    task.submit();
+    Run overtaken = task.run();
+    task.call(it -> new Call.Cancel(it, "t"));
+    task.report(overtaken, Outcome.FAILURE, firstMark, MARK);
+    MailDesk cleanup = MailDesk.at(desk, "t:cleanup");
+    cleanup.report(cleanup.run(), Outcome.FAILURE, Bytes.utf8("typo"), List.of(MARK));
+    desk.restart();
+    return cleanup;
+  }
+
+  @Test
+  void theCleanupOfAnExactTaskWaitsForAFix() {
+    MailDesk cleanup = failedCleanup(EXACT);
+    assertEquals(List.of(new Defect("work", 1, "t:cleanup", "typo")), defects());
+
+    desk.pass(30_000);
+    Run fixed = cleanup.run();
+    assertEquals(0, fixed.award().failures());
+    cleanup.report(fixed, Outcome.SUCCESS);
+    assertFalse(task.view("t:cleanup").isOpen());
+    assertEquals(List.of(), defects());
+  }
+
+  @Test
+  void theCleanupOfAnyOtherTaskFails() {
+    failedCleanup(StepCommand.Store.BEGUN);
+
+    assertTrue(task.view("t:cleanup").hasFailed());
+    assertEquals(List.of(), defects());
   }
 
   @Test
