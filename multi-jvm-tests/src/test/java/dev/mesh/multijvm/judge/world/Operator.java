@@ -98,11 +98,12 @@ final class Operator {
   }
 
   private void follow(String advice, String task, int round) {
+    String target = targetOf(log, task);
     String call = find(CALL, advice).orElse("");
     Optional<String> child = find(RETRY_CHILD, advice);
     if (child.isPresent()) {
       if (round == 1 && attempt("RETRIED " + child.get(), () -> stage.retry(child.get()))) {
-        stage.retry(task);
+        stage.retry(target);
       } else {
         rerun(task, call);
       }
@@ -112,12 +113,20 @@ final class Operator {
       rerun(task, call);
     } else if (advice.contains("see that its work is done")) {
       ordersOf(task, call).forEach(partner::carryOut);
-      stage.supply(task, call, booked(task, call));
+      stage.supply(target, call, booked(task, call));
     } else if (advice.matches("(?s).*(is unknown|supply).*") && !call.isEmpty()) {
-      stage.supply(task, call, booked(task, call));
+      stage.supply(target, call, booked(task, call));
     } else {
-      stage.retry(task);
+      stage.retry(target);
     }
+  }
+
+  /**
+   * Returns the id to repair. A task's view also shows its clean-up, which is a task of its own.
+   */
+  private static String targetOf(Log log, String task) {
+    Stage.View cleanup = log.locked(() -> log.views.get(task + ":cleanup"));
+    return cleanup != null && (cleanup.stuck() || cleanup.waitsForFix()) ? cleanup.id() : task;
   }
 
   private static Optional<String> find(Pattern pattern, String advice) {
@@ -145,14 +154,15 @@ final class Operator {
   }
 
   private void rerun(String task, String call) {
-    Optional<Stage.Rerun> plan = stage.rerun(task, call);
+    String target = targetOf(log, task);
+    Optional<Stage.Rerun> plan = stage.rerun(target, call);
     if (plan.isEmpty()) {
       terminate(log, stage, task);
       return;
     }
     log.write(plan.get());
     log.reruns.add(plan.get());
-    stage.views(task + ":earlier.").stream()
+    stage.views(target + ":earlier.").stream()
         .map(Stage.View::id)
         .filter(it -> !log.views.containsKey(it))
         .forEach(log.archives::add);
@@ -194,7 +204,7 @@ final class Operator {
   }
 
   static void terminate(Log log, Stage stage, String task) {
-    Stage.Termination plan = stage.terminate(task);
+    Stage.Termination plan = stage.terminate(targetOf(log, task));
     synchronized (log) {
       log.terminated.putIfAbsent(task, new Log.Terminated(log.write(plan), plan));
     }

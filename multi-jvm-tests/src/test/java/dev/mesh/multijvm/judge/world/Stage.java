@@ -43,7 +43,7 @@ public interface Stage {
           isOpen,
           cleanup.stuck,
           cleanup.error,
-          fix,
+          cleanup.fix,
           state,
           Stream.concat(warnings.stream(), cleanup.warnings.stream()).toList(),
           unread + cleanup.unread);
