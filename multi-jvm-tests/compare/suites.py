@@ -280,7 +280,9 @@ class Java(Suite):
     def job(self, files: list[str], module: str, main: str) -> Job:
         resources = [f"{self.copy / it}/src/test/resources" for it in (module, "runtime/peer", "persistence")]
         opens = [f"--add-opens=java.base/{it}=ALL-UNNAMED" for it in ("java.nio", "sun.nio.ch")]
-        return Job(files, ["java", "-ea", "-Xmx1g", "-XX:+UseParallelGC", "-XX:TieredStopAtLevel=1", *opens,
+        # Plain LangChain4j blocks a thread of the common pool, which has no second one on two processors.
+        pool = ["-Djava.util.concurrent.ForkJoinPool.common.parallelism=8"] if module == "runtime/langchain4j" else []
+        return Job(files, ["java", "-ea", "-Xmx1g", "-XX:+UseParallelGC", "-XX:TieredStopAtLevel=1", *opens, *pool,
                            f"-Djava.library.path={self.build / JARS}/native",
                            "-cp", os.pathsep.join([*resources, self.class_path]), main, *files], self.copy / module)
 
