@@ -37,8 +37,8 @@ final class FailedTries {
   /** Whether the task may have to act on a stop, a signal, a timer or a child before its retry. */
   private boolean awaitsMore;
 
-  /** The start of the worker that has crashed with the task, if one more crash fails that task. */
-  private OptionalLong crashedSince = OptionalLong.empty();
+  /** The latest worker that has crashed with the task, if one more crash fails that task. */
+  private Optional<TrackRecord> crashed = Optional.empty();
 
   private OptionalLong waitsSince = OptionalLong.empty();
 
@@ -66,7 +66,7 @@ final class FailedTries {
     awaitsMore =
         task.stop().isPresent()
             || awaited.stream().anyMatch(it -> it != EntryKind.RETRY && it != EntryKind.CANCEL);
-    crashedSince = OptionalLong.empty();
+    crashed = crashed.filter(any -> task.tries().losses() > 0);
     token = task.award().orElseThrow().token();
     waitsSince = OptionalLong.empty();
     boolean isFirst = workers.add(worker.record);
@@ -79,7 +79,7 @@ final class FailedTries {
   /** Adds the last crash that the task survives. */
   void addLastCrash(Contender worker, TaskRecord task) {
     add(worker, task, true, List.of());
-    crashedSince = OptionalLong.of(worker.record.since);
+    crashed = Optional.of(worker.record);
   }
 
   void noteStop() {
@@ -95,12 +95,20 @@ final class FailedTries {
     return token == runToken;
   }
 
-  /** After a crash, a younger worker without a success may be the same one, started again. */
   boolean has(Contender worker) {
-    return workers.contains(worker.record)
-        || (crashedSince.isPresent()
-            && worker.record.since > crashedSince.getAsLong()
-            && worker.performance(kind).runMillis().isEmpty());
+    return workers.contains(worker.record) || mayCrashAt(worker);
+  }
+
+  boolean isNextCrashLast() {
+    return crashed.isPresent();
+  }
+
+  /** After a crash, a younger worker without a success may be the same one, started again. */
+  boolean mayCrashAt(Contender worker) {
+    return crashed.isPresent()
+        && (worker.record == crashed.get()
+            || (worker.record.since > crashed.get().since
+                && worker.performance(kind).runMillis().isEmpty()));
   }
 
   /**
@@ -124,8 +132,7 @@ final class FailedTries {
    * failures, while one of the workers at which it has failed is suspect.
    */
   boolean savesLastRetry() {
-    return crashedSince.isEmpty()
-        && isNextTryLast
+    return isNextTryLast
         && count > 1
         && !awaitsMore
         && workers.stream().flatMap(it -> it.find(kind).stream()).anyMatch(KindRecord::isSuspect);
@@ -133,10 +140,18 @@ final class FailedTries {
 
   /** Returns whether the task waits for a busy worker that is new to it. */
   boolean mayWait(SoundWorkers untried, LedgerClock clock) {
-    boolean savesLastTry = crashedSince.isPresent() || savesLastRetry();
-    return !untried.isEmpty()
+    return mayWait(untried, savesLastRetry() ? untried.patienceMillis() : WAIT_MILLIS, clock);
+  }
+
+  /** Returns whether the task waits for a busy worker at which it need not fear its last crash. */
+  boolean mayOutwaitCrashes(SoundWorkers safe, LedgerClock clock) {
+    return mayWait(safe, safe.patienceMillis(), clock);
+  }
+
+  private boolean mayWait(SoundWorkers awaited, long millis, LedgerClock clock) {
+    return !awaited.isEmpty()
         && !hasLimit
-        && waited(clock) < (savesLastTry ? untried.patienceMillis() : WAIT_MILLIS)
+        && waited(clock) < millis
         && deadline - clock.wall() > URGENT_MILLIS;
   }
 

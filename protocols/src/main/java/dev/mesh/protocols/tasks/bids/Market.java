@@ -213,20 +213,26 @@ public final class Market {
   /**
    * Returns the workers that are new to a task; empty if the task does not wait for them. A saved
    * retry also avoids those that have lately failed another task. They may be broken, too, and
-   * retries are no evidence that would rest them.
+   * retries are no evidence that would rest them. A task that cannot survive another crash rather
+   * returns to a worker at which it has failed than goes to one that may crash.
    */
   private List<Candidate<Contender>> awaited(
       List<Candidate<Contender>> field, FailedTries failures) {
-    List<Candidate<Contender>> untried =
-        only(field, it -> !failures.has(it) && it.wasActiveWithin(RETRY_SILENCE_MILLIS));
+    List<Candidate<Contender>> safe =
+        only(field, it -> !failures.mayCrashAt(it) && it.wasActiveWithin(RETRY_SILENCE_MILLIS));
+    List<Candidate<Contender>> untried = only(safe, it -> !failures.has(it));
     if (failures.savesLastRetry()) {
       List<Candidate<Contender>> succeeding = only(untried, it -> !it.hasFailedLately(kind));
       if (failures.mayWait(soundAmong(succeeding), clock)) {
         return succeeding;
       }
     }
-    return any(untried, this::isAvailable) || failures.mayWait(soundAmong(untried), clock)
-        ? untried
+    if (any(untried, this::isAvailable) || failures.mayWait(soundAmong(untried), clock)) {
+      return untried;
+    }
+    return failures.isNextCrashLast()
+            && (any(safe, this::isAvailable) || failures.mayOutwaitCrashes(soundAmong(safe), clock))
+        ? safe
         : List.of();
   }
 

@@ -479,6 +479,30 @@ class MarketTest extends MarketFixture {
   }
 
   @Test
+  void afterNineCrashesATaskKeepsToTheWorkerAtWhichItHasOnlyFailed() {
+    desk.level = Build.LATEST_LEVEL;
+    programs.report(start("sound", "t", spec().retries(3)), Outcome.FAILURE);
+    AwardedTask other = start("sound", "other", spec());
+    for (int i = 0; i < 9; i++) {
+      desk.pass(1_000);
+      assertEquals(1, claim("w" + i, 0).size());
+      desk.desk.sessionsEnded(Set.of("of w" + i));
+      desk.turn();
+    }
+    desk.pass(60_000);
+    assertEquals(List.of(), claim("w9", 0));
+
+    programs.report(other, Outcome.SUCCESS);
+    programs.report(claim("sound", 0).get(0), Outcome.FAILURE);
+    other = start("sound", "another", spec());
+    desk.pass(60_000);
+    assertEquals(List.of(), claim("w10", 0));
+
+    programs.report(other, Outcome.SUCCESS);
+    assertEquals("t", claim("sound", 0).get(0).id());
+  }
+
+  @Test
   void aTaskWithALimitRetriesAtOnceAndItsSuccessClearsTheWorker() {
     start("busy", "long", spec());
     for (int i = 0; i < 10; i++) {
