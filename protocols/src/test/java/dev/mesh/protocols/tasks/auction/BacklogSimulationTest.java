@@ -74,8 +74,11 @@ class BacklogSimulationTest {
 
   private void check() {
     expect(open() == 0, open() + " tasks have not ended");
+    // A last try waits for a sound worker for an hour, and then takes any worker.
     long lost =
-        jobs.all.values().stream().filter(it -> !it.isPaid && !it.isBad && !it.hangs).count();
+        jobs.all.values().stream()
+            .filter(it -> !it.isPaid && !it.isBad && !it.hangs && it.waitedMillis < HOUR)
+            .count();
     expect(lost <= mostLost(), lost + " good orders are lost");
     Set<String> broken =
         IntStream.range(0, day.trouble() == Day.Trouble.BROKEN ? day.troubled() : 0)
@@ -92,16 +95,18 @@ class BacklogSimulationTest {
   }
 
   /**
-   * Without retries, the tries before a rest and each probe cost a task. Beside a single sound
-   * worker, a few last tries may have to wait for more than an hour, and then serve as probes.
+   * Without retries, the tries before a rest and each probe cost a task. A broken worker completes
+   * the first step of a workflow, so it may look sound when it gets the last try of the second.
    */
   private int mostLost() {
     return switch (day.trouble()) {
       case OUTAGE -> TASKS;
       case BROKEN ->
-          day.handler() == Day.Handler.AT_MOST_ONCE
-              ? 25 * day.troubled()
-              : day.hasSteps() && day.troubled() == 2 ? 3 : 0;
+          switch (day.handler()) {
+            case AT_MOST_ONCE -> 25 * day.troubled();
+            case STEPS -> day.troubled() == 2 ? 3 : 1;
+            case PLAIN -> 0;
+          };
       default -> 0;
     };
   }

@@ -45,6 +45,11 @@ final class Jobs {
   static final class Job {
     long submittedAt;
     long endedAt;
+    long triedAt;
+
+    /** The time between the starts of the latest two runs; 0 before the second run. */
+    long waitedMillis;
+
     boolean isBad;
     boolean hasSlept;
     boolean hangs;
@@ -97,6 +102,8 @@ final class Jobs {
     long now = ledgers.events.now();
     assertEquals(0, job.endedAt, "a task runs after its end");
     starts.add(new Start(worker, now));
+    job.waitedMillis = job.triedAt == 0 ? 0 : now - job.triedAt;
+    job.triedAt = now;
     Day.Trouble trouble = day.troubleOf(worker, now);
     job.hangs = trouble == Day.Trouble.HANGING;
     if (job.hangs) {

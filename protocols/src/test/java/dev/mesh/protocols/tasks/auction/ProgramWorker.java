@@ -40,7 +40,8 @@ final class ProgramWorker {
   void ask() {
     if (!isAsking && running < day.slots()) {
       isAsking = true;
-      if (sort == Day.Sort.PICKING) {
+      // The leader knows an agent only from its first claim on, so that claim names no task.
+      if (sort == Day.Sort.PICKING && searches > 0) {
         pick();
       } else {
         tryFrom(searches++ % ledgers.count(), ledgers.count());
@@ -49,8 +50,7 @@ final class ProgramWorker {
   }
 
   private void pick() {
-    // The leader knows an agent from its first claim on, so all of them look often at the start.
-    long pause = ledgers.events.now() < 1_000 ? 1 : day.runMillis() / 20;
+    long pause = day.runMillis() / 20;
     ledgers.call(
         0,
         call ->
