@@ -345,10 +345,11 @@ final class ClusterEntry {
     if (outdoneSinceMillis.isEmpty()) {
       outdoneSinceMillis = OptionalLong.of(nowMillis);
     }
-    return nowMillis - outdoneSinceMillis.getAsLong() < contactTimeoutMillis
-        ? List.of()
-        : restart(
-            "the cluster of %s goes on without this peer".formatted(better.get().sender().peer()));
+    // The last hello of a peer that has stopped still names its cluster, so a later one must agree.
+    PeerId rival = better.get().sender().peer();
+    return contacts.isHeardSince(rival, outdoneSinceMillis.getAsLong() + contactTimeoutMillis)
+        ? restart("the cluster of %s goes on without this peer".formatted(rival))
+        : List.of();
   }
 
   /**

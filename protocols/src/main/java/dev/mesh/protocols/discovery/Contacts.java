@@ -131,6 +131,11 @@ final class Contacts {
     return heard.containsKey(peer);
   }
 
+  /** Returns whether a peer's last message has come at this time or later. */
+  boolean isHeardSince(PeerId peer, long millis) {
+    return isHeard(peer) && heard.get(peer).atMillis() >= millis;
+  }
+
   /** Returns all addresses to greet, the seeds first, without this peer's own address. */
   List<String> addresses() {
     Set<String> addresses = new LinkedHashSet<>(seeds);

@@ -51,6 +51,18 @@ class DiscoveryTest {
   }
 
   @Test
+  void leavesForNoClusterOfWhichItHasOnlyAnOldHello() {
+    Discovery core = discovery("a", ABC);
+    core.handle(clusterChanged(peers("a"), peers("a")));
+    Hello last = hello("b", ABC, clusterOf(true, "a", "b"));
+    core.handle(new Input.HelloReceived(100, last));
+    core.handle(new Input.HelloReceived(2_000, last));
+    for (long millis = 2_000; millis < 4 * TIMEOUT_MILLIS; millis += 500) {
+      assertEquals(0, restarts(core.handle(new Input.Tick(millis))));
+    }
+  }
+
+  @Test
   void followsARestartedFounderThoughItsEarlierIncarnationIsStillAMember() {
     FoundedMesh foundedByB = mesh("b");
     Discovery core = discovery("a", foundedByB);

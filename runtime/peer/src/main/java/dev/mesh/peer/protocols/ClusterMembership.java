@@ -160,6 +160,11 @@ public final class ClusterMembership {
         .orElseGet(() -> new PeerId("stranger_" + Integer.toHexString(address.hashCode())));
   }
 
+  /** Returns whether this peer is on its way out, and the others no longer count it as a member. */
+  boolean isExiting() {
+    return cluster.selfMember().status().equals(MemberStatus.exiting());
+  }
+
   private ClusterView.Standing standing() {
     if (cluster.isTerminated()) {
       return ClusterView.Standing.REMOVED;

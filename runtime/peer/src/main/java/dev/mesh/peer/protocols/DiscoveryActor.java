@@ -361,7 +361,10 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
 
   private void execute(Discovery.Effect effect) {
     if (effect instanceof Discovery.Effect.SendHello it) {
-      peer.refs().greet(it.address(), new Greeting(it.hello(), Optional.of(check.ownTerms())));
+      // The peers that stay would take an exiting one for a second cluster, and might leave theirs.
+      if (!members.isExiting()) {
+        peer.refs().greet(it.address(), new Greeting(it.hello(), Optional.of(check.ownTerms())));
+      }
     } else if (effect instanceof Discovery.Effect.DeliverAnnouncement it) {
       execute(
           bootstrap.handle(
