@@ -62,6 +62,12 @@ public final class Discovery {
     record ClusterChanged(long nowMillis, ClusterView view) implements Input {}
 
     /**
+     * This peer is on its way out of the cluster. It sends no more hellos: the peers that stay
+     * would take it for a second cluster, and might leave theirs.
+     */
+    record Exiting() implements Input {}
+
+    /**
      * The {@link dev.mesh.protocols.partition.PartitionJudge} has decided on which side of a
      * partition this peer is.
      *
@@ -147,6 +153,7 @@ public final class Discovery {
   private Announcement announcement;
   private int protocolVersion = Hello.PROTOCOL_VERSION;
   private long tickedAtMillis;
+  private boolean isExiting;
 
   /** When this peer was last unsettled or learned of a contact. */
   private long newsAtMillis;
@@ -203,6 +210,7 @@ public final class Discovery {
         entry.updateCluster(it.view());
         enterCluster(it.nowMillis());
       }
+      case Input.Exiting _ -> isExiting = true;
       case Input.PartitionJudged it -> {
         entry.updateVerdict(it.verdict(), it.side());
         enterCluster(it.nowMillis());
@@ -311,7 +319,9 @@ public final class Discovery {
             announcement,
             entry.report(contacts.peerAt(address)),
             random.sample(contacts.known(), Hello.MAX_CONTACTS));
-    effects.add(new Effect.SendHello(address, hello));
+    if (!isExiting) {
+      effects.add(new Effect.SendHello(address, hello));
+    }
     return hello;
   }
 

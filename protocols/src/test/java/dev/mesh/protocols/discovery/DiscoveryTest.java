@@ -63,6 +63,16 @@ class DiscoveryTest {
   }
 
   @Test
+  void neitherGreetsNorAnswersWhileItExits() {
+    Discovery core = discovery("a", ABC);
+    Hello asking = asking("b", "mesh", Hello.PROTOCOL_VERSION);
+    assertEquals(1, hellos(core.handle(new Input.HelloReceived(0, asking))));
+    core.handle(new Input.Exiting());
+    assertEquals(0, hellos(core.handle(new Input.HelloReceived(100, asking))));
+    assertEquals(0, hellos(core.handle(new Input.Tick(200))));
+  }
+
+  @Test
   void followsARestartedFounderThoughItsEarlierIncarnationIsStillAMember() {
     FoundedMesh foundedByB = mesh("b");
     Discovery core = discovery("a", foundedByB);

@@ -310,6 +310,9 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
 
   private Behavior<Command> onClusterChanged() {
     ClusterView view = members.view();
+    if (members.isExiting()) {
+      handle(new Discovery.Input.Exiting());
+    }
     if (!peer.settings().manageCluster() && wasRemoved(view)) {
       report(new Report.SystemObsolete("its cluster has removed this peer"));
     }
@@ -361,10 +364,7 @@ public final class DiscoveryActor extends AbstractBehavior<DiscoveryActor.Comman
 
   private void execute(Discovery.Effect effect) {
     if (effect instanceof Discovery.Effect.SendHello it) {
-      // The peers that stay would take an exiting one for a second cluster, and might leave theirs.
-      if (!members.isExiting()) {
-        peer.refs().greet(it.address(), new Greeting(it.hello(), Optional.of(check.ownTerms())));
-      }
+      peer.refs().greet(it.address(), new Greeting(it.hello(), Optional.of(check.ownTerms())));
     } else if (effect instanceof Discovery.Effect.DeliverAnnouncement it) {
       execute(
           bootstrap.handle(
