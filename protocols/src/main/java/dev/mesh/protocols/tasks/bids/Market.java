@@ -120,9 +120,14 @@ public final class Market {
     return field(id).stream().map(Candidate::bidder).filter(it -> it.is(holder)).toList();
   }
 
-  /** Returns whether a worker other than {@code holder} should and could start a task at once. */
-  public boolean canStartElsewhere(String id, Contender holder) {
-    return !isByHash() && any(field(id), it -> it != holder && it.hasFreeSlot(kind));
+  /**
+   * Returns whether a worker other than {@code holder} should and could start a task. A program
+   * that only polls, watches or picks counts if the holder would not queue the task again.
+   */
+  public boolean canStartElsewhere(String id, WorkerAccount holder) {
+    Predicate<Contender> isFree =
+        holder.offersQueue(kind) ? it -> it.hasFreeSlot(kind) : it -> it.hasSpareSlot(kind);
+    return !isByHash() && any(field(id), it -> it != holder && isFree.test(it));
   }
 
   /**

@@ -196,8 +196,11 @@ public final class WorkerAccount extends Contender {
    * priorities count.
    */
   public boolean isOverbooked(String kind) {
-    Room room = bid.roomFor(kind);
-    return room.queue() == 0 && heldWith(kind) > 2 * room.slots();
+    return !offersQueue(kind) && heldWith(kind) > 2 * slots(kind);
+  }
+
+  boolean offersQueue(String kind) {
+    return bid.roomFor(kind).queue() > 0;
   }
 
   // ---- as a bidder

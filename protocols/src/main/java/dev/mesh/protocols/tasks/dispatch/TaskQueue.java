@@ -168,8 +168,8 @@ public final class TaskQueue {
 
   /**
    * Returns whether a task that has not started should leave its peer: too many tasks wait there,
-   * or another worker could start it at once. A task stays with its cached history, unless that
-   * peer is hot or rests.
+   * or another worker could start it. A task stays with its cached history, unless that peer is hot
+   * or rests.
    */
   boolean shouldRecall(TaskRow task, WorkerAccount holder) {
     Market market = markets.of(task.requirement());

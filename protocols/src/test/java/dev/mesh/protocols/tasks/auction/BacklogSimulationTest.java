@@ -6,6 +6,7 @@ import dev.mesh.protocols.simulation.SeededRandom;
 import dev.mesh.protocols.simulation.Seeds;
 import dev.mesh.protocols.tasks.activity.WorkerView;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -29,14 +30,19 @@ class BacklogSimulationTest {
 
   @Test
   void keepsTheBacklogForTheSoundWorkers() {
-    Seeds.run(
-        Day.OF_BACKLOGS.size(),
-        seed -> {
-          SeededRandom draws = new SeededRandom(seed);
-          play(Day.drawBacklog(seed, draws), draws);
-          check();
-          return jobs.all.values().stream().map(it -> it.endedAt).toList().hashCode();
-        });
+    Seeds.run(Day.OF_BACKLOGS.size(), this::judge);
+  }
+
+  @Test
+  void agentsThatPickGetTheTasksThatWaitAtAHangingPeer() {
+    Seeds.run(List.of(845L, 1_020L), this::judge);
+  }
+
+  private long judge(long seed) {
+    SeededRandom draws = new SeededRandom(seed);
+    play(Day.drawBacklog(seed, draws), draws);
+    check();
+    return jobs.all.values().stream().map(it -> it.endedAt).toList().hashCode();
   }
 
   private void play(Day drawn, SeededRandom draws) {
