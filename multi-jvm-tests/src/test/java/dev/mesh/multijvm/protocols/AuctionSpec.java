@@ -34,12 +34,12 @@ final class AuctionSpec implements Spec {
           });
     }
     for (String role : Node.ROLES) {
-      TaskResult result = get(tasks.submit(Task.of(QUICK).capabilities(List.of(role))));
+      TaskResult result = get(node.submit(Task.of(QUICK).capabilities(List.of(role))));
       assertEquals(Optional.of(node.id(role)), result.peer());
     }
 
     Optional<CompletionStage<TaskResult>> stuck =
-        node.is("b") ? Optional.of(tasks.submit(Task.of(STUCK))) : Optional.empty();
+        node.is("b") ? Optional.of(node.submit(Task.of(STUCK))) : Optional.empty();
     if (node.is("c")) {
       get(started);
     }

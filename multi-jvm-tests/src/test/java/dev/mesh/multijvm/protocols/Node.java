@@ -8,12 +8,18 @@ import dev.mesh.events.PeerMode;
 import dev.mesh.peer.Peer;
 import dev.mesh.peer.state.PeerState;
 import dev.mesh.protocols.PeerId;
+import dev.mesh.task.Task;
+import dev.mesh.task.TaskResult;
+import dev.mesh.task.TasksException;
 import dev.mesh.testkit.MeshNodeSpec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
@@ -82,6 +88,32 @@ final class Node extends MeshNodeSpec {
       awaitThreePeers();
     }
     barrier("rejoined");
+  }
+
+  /**
+   * Submits a task under a new id. A pause of one heartbeat interval makes a peer read-only for a
+   * moment, so a task that is refused for that reason is submitted again.
+   */
+  CompletionStage<TaskResult> submit(Task task) {
+    return submitUntilAccepted(task.id(UUID.randomUUID().toString()));
+  }
+
+  private CompletionStage<TaskResult> submitUntilAccepted(Task task) {
+    return mesh()
+        .tasks()
+        .submit(task)
+        .exceptionallyComposeAsync(
+            failure ->
+                isReadOnly(failure)
+                    ? submitUntilAccepted(task)
+                    : CompletableFuture.failedStage(failure),
+            CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS));
+  }
+
+  private static boolean isReadOnly(Throwable failure) {
+    return failure instanceof CompletionException
+        ? isReadOnly(failure.getCause())
+        : failure instanceof TasksException it && it.code() == TasksException.Code.READ_ONLY;
   }
 
   static void eventually(ThrowingRunnable assertion) {

@@ -14,7 +14,6 @@ import dev.mesh.task.Task;
 import dev.mesh.task.TaskResult;
 import java.util.List;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
@@ -81,9 +80,7 @@ final class ShardingSpec implements Spec {
   private static List<TaskResult> runTasks(Node node) {
     Task task = Task.of(KIND).placement(Task.Placement.HASH);
     List<CompletionStage<TaskResult>> submitted =
-        IntStream.range(0, TASKS)
-            .mapToObj(i -> node.mesh().tasks().submit(task.id(UUID.randomUUID().toString())))
-            .toList();
+        IntStream.range(0, TASKS).mapToObj(i -> node.submit(task)).toList();
     return submitted.stream().map(Node::get).toList();
   }
 
