@@ -73,6 +73,12 @@ record Mail(Log log) {
     Set<String> possible = new HashSet<>(sure);
     letters.stream().filter(this::isForAll).map(Log.Letter::value).forEach(sure::remove);
     Set<String> taken = new HashSet<>(heard);
+    // A wrong version does not come as far as the signals that earlier runs have heard.
+    if (log.viewsOf(first.task).stream().anyMatch(it -> it.error().contains("their old way"))) {
+      log.runs.values().stream()
+          .filter(it -> it.task.equals(first.task))
+          .forEach(run -> run.heard.forEach(it -> taken.add(it.value())));
+    }
     if (log.node(first.frame).has(Option.TELLS) || log.node(first.frame).is(Call.SIGNAL_OR_START)) {
       possible.add(first.frame);
     }
