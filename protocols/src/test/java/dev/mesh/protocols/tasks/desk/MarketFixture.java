@@ -31,10 +31,20 @@ abstract class MarketFixture {
   }
 
   List<AwardedTask> claim(String name, long waitMillis, int cpu, String... capabilities) {
+    return claim(name, 1, waitMillis, cpu, Set.of(capabilities));
+  }
+
+  /** Sends the watch of a program with one slot, as it does when it serves several ledgers. */
+  void watch(String name) {
+    claim(name, 0, 9_000, 50, Set.of());
+  }
+
+  private List<AwardedTask> claim(
+      String name, int tasks, long waitMillis, int cpu, Set<String> capabilities) {
     long number = desk.nextCall();
     WorkerId id = new WorkerId(new PeerId(name), number, Optional.of(session + name));
     WorkerCall.Wanted wanted =
-        new WorkerCall.Wanted(Set.of("work"), Set.of(capabilities), Optional.empty(), 1);
+        new WorkerCall.Wanted(Set.of("work"), capabilities, Optional.empty(), tasks);
     desk.call(
         new WorkerCall.Bid(
             new WorkerCall.Claim(number, id, wanted, waitMillis, false, false),

@@ -178,25 +178,30 @@ class MarketTest extends MarketFixture {
     assertEquals(List.of("cold WON", "b HOT"), fates("t"));
   }
 
-  /** Returns the number of recalls of a task that waits at a peer, beside a program that polls. */
-  private int recallsBesideAPollingProgram(int queue) {
+  /** Returns the number of recalls of a task that waits at a peer, after a program has asked. */
+  private int recallsAfter(Runnable ask, int queue) {
     StandingBid bid = new StandingBid(1, Set.of("work"), Set.of(), 1, queue, 1, Map.of());
     desk.receive(new WorkerReport(B, Optional.of(bid), 0, 0, List.of(), List.of(), List.of()));
     desk.submit("t");
     AwardedTask task = desk.award(B);
-    claim("polling", 0);
+    ask.run();
     desk.runs(B, task, false, 2);
     return desk.orders.values().stream().mapToInt(it -> it.recalled().size()).sum();
   }
 
   @Test
   void aTaskThatWaitsBehindLongOnesLeavesForAProgramThatPolls() {
-    assertEquals(1, recallsBesideAPollingProgram(0));
+    assertEquals(1, recallsAfter(() -> claim("polling", 0), 0));
+  }
+
+  @Test
+  void aTaskThatWaitsBehindLongOnesLeavesForAProgramThatWatches() {
+    assertEquals(1, recallsAfter(() -> watch("watching"), 0));
   }
 
   @Test
   void aTaskStaysAtAPeerThatWouldQueueItAgainBeforeTheNextPoll() {
-    assertEquals(0, recallsBesideAPollingProgram(1));
+    assertEquals(0, recallsAfter(() -> claim("polling", 0), 1));
   }
 
   @Test
