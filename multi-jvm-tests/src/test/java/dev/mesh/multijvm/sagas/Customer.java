@@ -136,11 +136,23 @@ public final class Customer implements AutoCloseable {
         listens ? Orders.drawListening(random, name + number) : Orders.draw(random, name + number);
     TypedTask<String> task = Shop.taskOf(order).id(order.name());
     Instant deadline = Instant.now().plusMillis(1_000L + random.nextInt(5_000));
-    String id =
-        workflows.start(number % 5 == 0 ? task.with(it -> it.deadline(deadline)) : task).id();
+    String id = number % 5 == 0 ? startWithDeadline(task, deadline) : workflows.start(task).id();
     openRandomOrders.add(withOperator(id, order));
     attempt(() -> sendExtras(id, listens ? 1 : 0));
     return id;
+  }
+
+  /** An election may outlast the deadline. The mesh then refuses it, and the order gets none. */
+  private String startWithDeadline(TypedTask<String> task, Instant deadline) {
+    try {
+      return workflows.start(task.with(it -> it.deadline(deadline))).id();
+    } catch (TasksException refused) {
+      if (refused.code() != TasksException.Code.INVALID || Instant.now().isBefore(deadline)) {
+        throw refused;
+      }
+      counts.merge("deadlines refused", 1L, Long::sum);
+      return workflows.start(task).id();
+    }
   }
 
   private Placed withOperator(String id, Order order) {
