@@ -7,15 +7,19 @@ import java.io.InputStream;
 import java.io.OutputStream;
 
 /**
- * A state machine that joins its commands, and so shows their order. It answers with all of them.
+ * A state machine that joins its commands, and so shows their order. It answers a command with all
+ * up to that one. It keeps each once, so a command whose outcome is unknown may be repeated.
  */
 final class Journal implements ReplicatedMachine {
   private String text = "";
 
   @Override
   public Bytes apply(Bytes command) {
-    text += command.asUtf8();
-    return Bytes.utf8(text);
+    String entry = command.asUtf8();
+    if (!text.contains(entry)) {
+      text += entry;
+    }
+    return Bytes.utf8(text.substring(0, text.indexOf(entry) + entry.length()));
   }
 
   @Override

@@ -5,12 +5,14 @@ import static dev.mesh.testing.Patience.scaledSecondsText;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mesh.events.PeerMode;
+import dev.mesh.groups.calls.GroupChangeException;
 import dev.mesh.peer.Peer;
 import dev.mesh.peer.state.PeerState;
+import dev.mesh.persistence.OpenCalls;
+import dev.mesh.protocols.MeshException;
 import dev.mesh.protocols.PeerId;
 import dev.mesh.task.Task;
 import dev.mesh.task.TaskResult;
-import dev.mesh.task.TasksException;
 import dev.mesh.testkit.MeshNodeSpec;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,10 +20,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ThrowingRunnable;
 
@@ -35,7 +36,8 @@ final class Node extends MeshNodeSpec {
       manage-cluster = on
       capabilities = [${mesh.peer-name}]
       gossip.interval = 200ms
-      heartbeat { interval = 300ms, timeout = %s }
+      # With a shorter interval, the others would remove a busy peer as one with bad links.
+      heartbeat { interval = 3s, timeout = %s }
       pbft { trust-list = "%s", view-change-timeout = 500ms }
     }
     pekko.cluster {
@@ -47,7 +49,7 @@ final class Node extends MeshNodeSpec {
       leader-actions-interval = 250ms
     }
     """
-        .formatted(scaledSecondsText(4), PbftSpec.trustList(folder));
+        .formatted(scaledSecondsText(10), PbftSpec.trustList(folder));
   }
 
   /** Returns the file that a role creates when it has passed a spec. */
@@ -90,30 +92,26 @@ final class Node extends MeshNodeSpec {
     barrier("rejoined");
   }
 
-  /**
-   * Submits a task under a new id. A pause of one heartbeat interval makes a peer read-only for a
-   * moment, so a task that is refused for that reason is submitted again.
-   */
+  /** Submits a task under a new id, so that it is safe to {@link #repeat} the call. */
   CompletionStage<TaskResult> submit(Task task) {
-    return submitUntilAccepted(task.id(UUID.randomUUID().toString()));
+    Task named = task.id(UUID.randomUUID().toString());
+    return repeat(() -> mesh().tasks().submit(named));
   }
 
-  private CompletionStage<TaskResult> submitUntilAccepted(Task task) {
-    return mesh()
-        .tasks()
-        .submit(task)
-        .exceptionallyComposeAsync(
-            failure ->
-                isReadOnly(failure)
-                    ? submitUntilAccepted(task)
-                    : CompletableFuture.failedStage(failure),
-            CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS));
+  /**
+   * Repeats a call after a temporary failure. A pause of one heartbeat interval makes a peer
+   * read-only for a moment, and a leader may change while a call is under way.
+   */
+  <T> CompletionStage<T> repeat(Supplier<CompletionStage<T>> call) {
+    return OpenCalls.get(typedSystem())
+        .repeat(Duration.ofMillis(100))
+        .within(SOON.dividedBy(2)) // ends before get() does, so that the last failure is reported
+        .whileFailing(Node::isTemporary, call);
   }
 
-  private static boolean isReadOnly(Throwable failure) {
-    return failure instanceof CompletionException
-        ? isReadOnly(failure.getCause())
-        : failure instanceof TasksException it && it.code() == TasksException.Code.READ_ONLY;
+  private static boolean isTemporary(Throwable failure) {
+    return failure instanceof GroupChangeException
+        || (failure instanceof MeshException it && it.isTemporary());
   }
 
   static void eventually(ThrowingRunnable assertion) {

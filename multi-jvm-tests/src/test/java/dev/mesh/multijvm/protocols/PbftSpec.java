@@ -47,14 +47,15 @@ final class PbftSpec implements Spec {
     node.barrier("joined");
 
     String own = node.myself().name();
-    String soFar = get(group.propose(Bytes.utf8(own))).asUtf8();
+    String soFar = get(node.repeat(() -> group.propose(Bytes.utf8(own)))).asUtf8();
     node.barrier("proposed");
 
-    String order = get(group.read(Bytes.EMPTY)).asUtf8();
+    String order = get(node.repeat(() -> group.read(Bytes.EMPTY))).asUtf8();
     assertEquals(
         List.of("a", "b", "c"), order.chars().sorted().mapToObj(Character::toString).toList());
     assertEquals(order.substring(0, order.indexOf(own) + 1), soFar);
-    eventually(() -> assertEquals(order, get(group.readStale(Bytes.EMPTY)).asUtf8()));
+    eventually(
+        () -> assertEquals(order, get(node.repeat(() -> group.readStale(Bytes.EMPTY))).asUtf8()));
     eventually(() -> assertNotEquals(Optional.of(new PeerId(SILENT)), group.leader()));
   }
 }

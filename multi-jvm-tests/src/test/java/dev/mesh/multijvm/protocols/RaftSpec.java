@@ -23,23 +23,26 @@ final class RaftSpec implements Spec {
     Replicated group = get(node.mesh().replicate(GROUP, Journal::new));
     node.barrier("joined");
     if (node.is("c")) {
-      get(group.propose(Bytes.utf8("before,")));
+      get(node.repeat(() -> group.propose(Bytes.utf8("before,"))));
       eventually(() -> takeLead(node, group));
     }
     node.barrier("c leads");
 
     node.restartC(() -> {
       eventually(() -> assertNotEquals(node.id("c"), group.leader().orElse(node.id("c"))));
-      get(group.propose(Bytes.utf8("after")));
+      get(node.repeat(() -> group.propose(Bytes.utf8("after"))));
     });
 
     Replicated replica = node.is("c") ? get(node.mesh().replicate(GROUP, Journal::new)) : group;
-    eventually(() -> assertEquals("before,after", get(replica.readStale(Bytes.EMPTY)).asUtf8()));
+    eventually(() ->
+        assertEquals(
+            "before,after", get(node.repeat(() -> replica.readStale(Bytes.EMPTY))).asUtf8()));
   }
 
   private static void takeLead(Node node, Replicated group) {
     if (!group.isLeader()) {
-      get(new Operator(node.mesh().system()).transfer(GROUP, node.id("c").value()));
+      Operator operator = new Operator(node.mesh().system());
+      get(node.repeat(() -> operator.transfer(GROUP, node.id("c").value())));
     }
     assertTrue(group.isLeader());
   }
